@@ -57,7 +57,8 @@ impl Serialize for Counts {
 impl Table {
     /// Flattens the answer to a request, and keeps its warnings.
     pub(crate) fn of_answer(function: &str, answer: &Answered<impl Serialize>) -> Table {
-        let mut table = Table::of(function, json!(answer.found)).after(answer.warnings.clone());
+        let found = Answered { forms: answer.forms.clone(), ..Answered::plain(&answer.answer, Vec::new()) };
+        let mut table = Table::of(function, json!(found)).after(answer.warnings.clone());
         if !answer.searches.is_empty() {
             table.summary.insert("searches".to_owned(), json!(answer.searches));
         }

@@ -6,7 +6,7 @@ mod flat;
 mod view;
 
 use crate::budget::Unlimited;
-use crate::forms::{Rules, WithForms};
+use crate::forms::Rules;
 use crate::matches::Listed;
 use crate::parts::Division;
 use crate::report::Block;
@@ -108,17 +108,12 @@ impl<Q: Question> Analysed<Q> {
 
         // Only questions that can hide words list words of the texts. In others, a row's name may merely look like one.
         let forms = view.syntax.groups.map(|groups| groups.shown_in(Q::HIDES_WORDS.then(|| answer.sheet())));
-        Ok(Answered {
-            found: WithForms { answer, forms },
-            warnings: view.warnings.into_inner(),
-            searches,
-            fingerprint: None,
-        })
+        Ok(Answered { answer, forms, warnings: view.warnings.into_inner(), searches, fingerprint: None })
     }
 }
 
 impl<Q: Question> Question for Analysed<Q> {
-    type Answer = WithForms<Q::Answer>;
+    type Answer = Answered<Q::Answer>;
     const NAME: &str = Q::NAME;
     const OPERATION: &str = Q::OPERATION;
     const QUOTES_TEXTS: bool = Q::QUOTES_TEXTS;
@@ -127,7 +122,7 @@ impl<Q: Question> Question for Analysed<Q> {
     const PAGING: Option<Paging> = Q::PAGING;
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<Self::Answer, C::Error> {
-        Ok(self.answer(corpus, options, &Common { matches: Listed::Never, ..Common::default() })?.found)
+        self.answer(corpus, options, &Common { matches: Listed::Never, ..Common::default() })
     }
 
     fn ask_for_all<C: Corpus, T>(
@@ -141,7 +136,8 @@ impl<Q: Question> Question for Analysed<Q> {
         }
         // The same type as in `ask`, so that each question is compiled once.
         let view = View::plain(corpus, self.question.takes_rows());
-        self.question.ask_for_all(&view, options, |first, more| take(first.into(), &mut more.map(Into::into)))
+        let plain = |answer| Answered::plain(answer, Vec::new());
+        self.question.ask_for_all(&view, options, |first, more| take(plain(first), &mut more.map(plain)))
     }
 
     fn check(&self, mode: Mode) -> Result<(), Error> {
@@ -172,7 +168,13 @@ impl<Q: Question> Question for Analysed<Q> {
         self.question.warning(&answer.answer).filter(|_| !self.analysis.regex)
     }
 
-    fn json(&self, WithForms { answer, forms }: &Self::Answer) -> Result<impl Serialize, Error> {
-        Ok(WithForms { answer: self.question.json(answer)?, forms: forms.clone() })
+    fn json(&self, answered: &Self::Answer) -> Result<impl Serialize, Error> {
+        Ok(Answered {
+            answer: self.question.json(&answered.answer)?,
+            forms: answered.forms.clone(),
+            warnings: answered.warnings.clone(),
+            searches: answered.searches.clone(),
+            fingerprint: answered.fingerprint.clone(),
+        })
     }
 }

@@ -6,7 +6,7 @@
 use crate::budget::{Budget, Unlimited};
 use crate::concordance::{TEXTS_CHANGED, is_of_other_texts};
 use crate::corpus::{in_memory, reserve_rows};
-use crate::forms::{Groups, Rules, WithForms, lemma_list};
+use crate::forms::{Groups, Rules, lemma_list};
 use crate::keywords::{Compare, Compared, Reference};
 use crate::matches::{Listed, Matches};
 use crate::report::Block;
@@ -219,18 +219,15 @@ impl<Q: Question> Ask<Q> {
             return Ok(take(self.answer(corpus)?, &mut std::iter::empty()));
         }
         self.analysed.ask_for_all(corpus, &self.options(corpus.mode()), |first, more| {
-            take(
-                self.with_warnings(Answered::new(first, Vec::new())),
-                &mut more.map(|page| Answered::new(page, Vec::new())),
-            )
+            take(self.with_warnings(first), more)
         })
     }
 
     /// What a command prints.
     pub fn report<'a>(&self, answer: &'a Answered<Q::Answer>) -> Result<Vec<Block<'a>>, Error> {
-        let mut report = self.analysed.report(&answer.found)?;
+        let mut report = self.analysed.report(answer)?;
         // The forms of a word are listed already.
-        let is_listed = |search: &Matches| answer.found.members(&search.pattern.to_lowercase()).is_some();
+        let is_listed = |search: &Matches| answer.members(&search.pattern.to_lowercase()).is_some();
         report.extend(
             answer.searches.iter().filter(|it| !is_listed(it)).filter_map(Matches::summary).map(Block::Note),
         );
@@ -243,14 +240,14 @@ impl<Q: Question> Ask<Q> {
     }
 
     /// The warnings that follow from the request and the first page of its answer.
-    pub fn warnings(&self, found: &WithForms<Q::Answer>) -> Vec<String> {
+    pub fn warnings(&self, found: &Answered<Q::Answer>) -> Vec<String> {
         let mut warnings = self.option_warnings();
         warnings.extend(self.analysed.warning(found).map(str::to_owned));
         warnings
     }
 
     fn with_warnings(&self, mut answer: Answered<Q::Answer>) -> Answered<Q::Answer> {
-        answer.warn(self.warnings(&answer.found));
+        answer.warn(self.warnings(&answer));
         answer
     }
 }

@@ -3,7 +3,6 @@
 mod ranges;
 
 pub(crate) use ranges::is_due_to;
-pub use ranges::{RangedKeyword, RangedKeywords, WithRanges};
 
 use crate::budget::{Budget, Pace};
 use crate::corpus::{ROW_BYTES, check_field, check_memory, count_each};
@@ -70,7 +69,7 @@ pub struct KeywordList {
     pub keywords: Vec<KeywordView>,
 }
 
-/// A word that is more frequent in one text, part or group than in the others (p < 0.05), or that only it has.
+/// A word that is more frequent in one text, part or group than in the others (G2 above 3.84), or that only it has.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
 pub struct KeywordView {
@@ -88,6 +87,10 @@ pub struct KeywordView {
     pub g2: f64,
     /// The effect size: 1 is twice as frequent.
     pub log_ratio: f64,
+    /// The number of the group's texts that have it.
+    pub texts: u64,
+    /// The name of a text without which it would hardly set its group apart.
+    pub due_to: Option<String>,
 }
 
 /// The word list of each text, with word forms grouped.
@@ -132,22 +135,19 @@ impl Question for Distinctive {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<KeywordList, C::Error> {
-        Ok(self.with_ranges(corpus, options)?.into())
+        self.keywords(corpus, options)
     }
 
     fn report<'a>(&self, list: &'a KeywordList) -> Result<Vec<Block<'a>>, Error> {
-        Ok(report(list.sheet()))
+        let sheet = list.sheet();
+        let note = "G2: evidence, if words did not come in bursts   log ratio: 1 is twice as often as elsewhere, 2 four times";
+        let decimals = &[0, 0, 0, 0, 2, 2, 0][..sheet.head.len()];
+        Ok(vec![Block::table(sheet, decimals, "no significant words"), Block::Gap, Block::Note(note.into())])
     }
 }
 
-fn report(sheet: Sheet<'_>) -> Vec<Block<'_>> {
-    let note = "G2: evidence, if words did not come in bursts   log ratio: 1 is twice as often as elsewhere, 2 four times";
-    let decimals = &[0, 0, 0, 0, 2, 2, 0][..sheet.head.len()];
-    vec![Block::table(sheet, decimals, "no significant words"), Block::Gap, Block::Note(note.into())]
-}
-
 impl Distinctive {
-    fn with_ranges<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<RangedKeywords, C::Error> {
+    fn keywords<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<KeywordList, C::Error> {
         check_field(corpus, self.by.as_deref())?;
         let mode = corpus.mode();
         let (texts, tables): (Vec<Text>, Vec<Table>) = table_of_each(corpus)?.into_iter().unzip();
@@ -203,7 +203,7 @@ impl Distinctive {
 
         let view = |Ranged { class, keyword: Keyword { word, comparison }, range }| {
             let (name, indexes) = &groups[class as usize];
-            RangedKeyword {
+            KeywordView {
                 name: name.clone(),
                 document: items.id(indexes[0]),
                 word,
@@ -211,19 +211,19 @@ impl Distinctive {
                 elsewhere: comparison.there,
                 g2: comparison.measure(Keyness::G2).unwrap_or_default(),
                 log_ratio: comparison.measure(Keyness::LogRatio).unwrap_or_default(),
-                texts: Some(range.texts),
+                texts: range.texts,
                 due_to: range
                     .due_to
                     .filter(|_| !self.exclusive && indexes.len() > 1)
                     .map(|index| items.name(index)),
             }
         };
-        let keywords: Vec<RangedKeyword> = found.into_iter().map(view).collect();
+        let keywords: Vec<KeywordView> = found.into_iter().map(view).collect();
 
         if let Some(warning) = ranges::warning(&keywords) {
             corpus.warn(warning);
         }
-        Ok(RangedKeywords { mode, by: self.by.clone(), keywords })
+        Ok(KeywordList { mode, by: self.by.clone(), keywords })
     }
 
     /// The keywords of one group. `all` and `total` are of all groups, this one included.
@@ -274,48 +274,16 @@ impl Distinctive {
 
 impl Answer for KeywordList {
     fn sheet(&self) -> Sheet<'_> {
-        self.to_sheet()
-    }
-}
-
-impl KeywordList {
-    fn to_sheet(&self) -> Sheet<'static> {
-        let rows = self.keywords.iter().map(|it| {
-            row![
-                it.name.as_deref().unwrap_or("(without)"),
-                &*it.word,
-                it.count,
-                it.elsewhere,
-                it.g2,
-                it.log_ratio
-            ]
-        });
-        Sheet {
-            name: "keywords",
-            head: vec!["keyword of", "word", "count", "elsewhere", "G2", "log ratio"],
-            rows: rows.collect(),
+        let mut head = vec!["keyword of", "word", "count", "elsewhere", "G2", "log ratio"];
+        if self.by.is_some() {
+            head.push("texts");
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::Analysis;
-    use crate::testing::ask;
-
-    #[test]
-    fn each_chapter_is_compared_with_the_rest() {
-        let novel = format!(
-            "Chapter 1\n\n{}\n\nChapter 2\n\nFog. {}",
-            "The fog. ".repeat(40),
-            "The sun. ".repeat(30)
-        );
-        let question = Distinctive { by: None, top: 5, min: 3, exclusive: false };
-        let chapters = Analysis { parts: Some("chapters".into()), ..Analysis::default() };
-        let list = ask(question.clone(), chapters, &[&novel]).unwrap();
-        let rows: Vec<_> = list.sheet().rows.iter().map(|row| row[..4].to_vec()).collect();
-        assert_eq!(rows, [row!["Chapter 1", "fog", 40, 1], row!["Chapter 2", "sun", 30, 0]]);
-        assert!(ask(question, Analysis::default(), &[&novel]).unwrap_err().hint.contains("parts"));
+        let rows = self.keywords.iter().map(|it| {
+            let name = it.name.as_deref().unwrap_or("(without)");
+            let mut row = row![name, &*it.word, it.count, it.elsewhere, it.g2, it.log_ratio, it.texts];
+            row.truncate(head.len());
+            row
+        });
+        Sheet { name: "keywords", rows: rows.collect(), head }
     }
 }

@@ -10,7 +10,7 @@ mod rules;
 #[cfg(test)]
 mod tests;
 
-pub use answer::{Form, Forms, WithForms};
+pub use answer::{Form, Forms};
 pub(crate) use rules::Rules;
 pub use rules::{STEMMER, languages};
 

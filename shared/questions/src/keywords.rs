@@ -3,7 +3,7 @@
 
 use crate::budget::{Budget, Paced, Unlimited};
 use crate::corpus::in_memory;
-use crate::forms::{Groups, Rules, WithForms};
+use crate::forms::{Groups, Rules};
 use crate::report::{Block, counted, row};
 use crate::{Analysis, Answered, Count, ErrorKind, Options, frequency_list};
 use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Keyword, Keywords};
@@ -61,8 +61,8 @@ impl Compare {
         reference: (String, Reference<C>),
         analysis: &Analysis,
         options: &Options,
-    ) -> Result<WithForms<Compared>, C::Error> {
-        Ok(self.ask_within(&Unlimited, target, reference, analysis, options)?.found)
+    ) -> Result<Answered<Compared>, C::Error> {
+        self.ask_within(&Unlimited, target, reference, analysis, options)
     }
 
     pub(crate) fn ask_within<C: Count>(
@@ -108,13 +108,13 @@ impl Compare {
         }
 
         let [a, b] = tables.each_ref().map(|table| Paced::new(table, budget));
-        let mut compared = WithForms::from(question.ask([(name, a), (other_name, b)], &options)?);
+        let mut compared = Answered::plain(question.ask([(name, a), (other_name, b)], &options)?, warnings);
         if let Compared::Words(report) = &mut compared.answer {
             report.texts[0].job = target.job();
             report.texts[1].job = reference_job;
             compared.forms = groups.map(|groups| groups.shown_in(Some(Sheet::from(&*report))));
         }
-        Ok(Answered::new(compared, warnings))
+        Ok(compared)
     }
 
     /// Compares the target corpus with the reference corpus, each with its name. The limit applies to each side.

@@ -91,7 +91,7 @@ pub fn register<R: Registry>(registry: R) -> R {
         .add::<collocates::Collocates>()
         .add::<dispersion::Dispersion>()
         .add::<variety::Variety>()
-        .add::<distinctive::WithRanges>()
+        .add::<distinctive::Distinctive>()
 }
 
 /// An interface that offers all questions, such as the command line.

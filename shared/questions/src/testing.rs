@@ -1,6 +1,5 @@
 //! A corpus in memory, for tests of questions.
 
-use crate::forms::WithForms;
 use crate::{Analysed, Analysis, Answered, Ask, Common, Corpus, Error, Options, Question, Scan, Text};
 use proptest::test_runner::{Config, RngSeed};
 use search::{Segment, Segmenter};
@@ -50,7 +49,7 @@ pub fn ask<Q: Question>(
     question: Q,
     analysis: Analysis,
     texts: &[&str],
-) -> Result<WithForms<Q::Answer>, Error> {
+) -> Result<Answered<Q::Answer>, Error> {
     let question = Analysed { question, analysis };
     question.check(Mode::Words)?;
     question.ask(&Strings(Mode::Words, texts), &Options { limit: 10_000, ..Options::default() })

@@ -260,9 +260,7 @@ impl Destination<'_> {
         }
 
         if self.output.is_json() {
-            let mut json = Answered::plain(ask.analysed.json(&answer.found)?, answer.warnings);
-            json.searches = answer.searches;
-            self.output.json(&json)?;
+            self.output.json(&ask.analysed.json(&answer)?)?;
         }
         Ok(())
     }

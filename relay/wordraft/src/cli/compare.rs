@@ -10,7 +10,6 @@ use api::RefusedFile;
 use api::client::Sides;
 use local::internal::{take_readings, take_warnings};
 use local::{Files, Input, NamePattern, read_list};
-use questions::forms::WithForms;
 use questions::keywords::{Compare, Compared, Reference};
 use questions::selection::Selection;
 use questions::{Answered, Ask, Readings};
@@ -137,7 +136,7 @@ impl Comparison<'_> {
         };
         let compared = client.compare(&self.ask, sides).await?;
 
-        if let (Some(file), Compared::Words(report)) = (&mut self.file, &compared.found.answer) {
+        if let (Some(file), Compared::Words(report)) = (&mut self.file, &compared.answer) {
             for (label, job) in TEXTS.iter().zip(report.texts.iter().map_while(|side| side.job)) {
                 file.note_stored(label, &client, Some(&job.to_string())).await?;
             }
@@ -204,30 +203,30 @@ impl Comparison<'_> {
         print_warnings(&compared.warnings);
         compared.warn(reading::left_out(&self.refused));
 
-        if let (Some(mut file), Compared::Words(report)) = (self.file, &compared.found.answer) {
+        if let (Some(mut file), Compared::Words(report)) = (self.file, &compared.answer) {
             file.note("question", &("compare", question));
             file.note("A", &report.texts[0].name);
             file.note("B", &report.texts[1].name);
             shared.describe(&mut file, report.mode);
             file.note("warning", &compared.warnings);
-            file.write_sheet(&compared.found.add_to_sheet(Sheet::from(report)), &compared)?;
+            file.write_sheet(&compared.add_to_sheet(Sheet::from(report)), &compared)?;
 
             // The file has all keywords, and the terminal only the first.
             let shown = top.filter(|_| output.is_json()).unwrap_or(TOP_DEFAULT);
-            truncate(&mut compared.found, shown as usize);
+            truncate(&mut compared, shown as usize);
         }
 
         if output.is_json() {
             output.json(&compared)?;
         } else if !export.is_printed() {
-            answer::write(compared.found.add_to_report(compared.found.answer.report()), output)?;
+            answer::write(compared.add_to_report(compared.answer.report()), output)?;
         }
         reading::check_refused(&self.refused)
     }
 }
 
 /// Keeps the first keywords of each side, with their forms.
-fn truncate(compared: &mut WithForms<Compared>, length: usize) {
+fn truncate(compared: &mut Answered<Compared>, length: usize) {
     let Compared::Words(report) = &mut compared.answer else { return };
     for side in [&mut report.typical.a, &mut report.typical.b] {
         for dropped in side.drain(length.min(side.len())..) {

@@ -1,121 +1,16 @@
 //! In how many texts of its group a keyword occurs. G2 is as high for the hero of one novel as for a word that all of them use.
-//!
-//! The released types cannot gain fields, so interfaces offer these in their place.
 
-use super::{Distinctive, KeywordList, KeywordView, report};
-use crate::report::{Block, counted};
+use super::KeywordView;
+use crate::report::counted;
 use crate::row_groups::{self, ClassKeyword, Item, Items, Task};
-use crate::{Answer, Budget, Corpus, Error, Options, Question};
+use crate::{Budget, Corpus, Error};
 use measures::{Comparison, Keyword, Part};
-use serde::{Deserialize, Serialize};
-use tables::{Cell, Sheet};
-use words::{Mode, Table, WordMap};
+use words::{Table, WordMap};
 
 /// One text makes a keyword if the rest of its group has less than this share of the group's excess over the other groups.
 const EXCESS_SHARE_MIN: f64 = 0.25;
 
 const NAMED_MAX: usize = 5;
-
-/// Find the words that set each text, chapter or group apart from the others
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[cfg_attr(feature = "describe", derive(clap::Args))]
-#[serde(transparent)]
-pub struct WithRanges {
-    #[cfg_attr(feature = "describe", command(flatten))]
-    question: Distinctive,
-}
-
-same_parameters!(WithRanges, Distinctive);
-
-impl WithRanges {
-    /// It has the same parameters.
-    pub fn new(question: Distinctive) -> WithRanges {
-        WithRanges { question }
-    }
-}
-
-/// The keywords of each text, part or group.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(feature = "describe", derive(utoipa::ToSchema), schema(as = KeywordList))]
-pub struct RangedKeywords {
-    /// The word rules.
-    pub mode: Mode,
-    /// The field that the texts are grouped by.
-    pub by: Option<String>,
-    /// Text by text, the strongest evidence first.
-    pub keywords: Vec<RangedKeyword>,
-}
-
-/// A word that is more frequent in one text, part or group than in the others (G2 above 3.84), or that only it has.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(feature = "describe", derive(utoipa::ToSchema), schema(as = KeywordView))]
-pub struct RangedKeyword {
-    /// The name of the text or part, or the value. `null` for the texts without the field.
-    pub name: Option<String>,
-    /// The id of that text or part, or of the group's first.
-    pub document: String,
-    /// The word, as it is counted.
-    pub word: String,
-    /// Its frequency there.
-    pub count: u64,
-    /// Its frequency in the others.
-    pub elsewhere: u64,
-    /// The evidence: log-likelihood.
-    pub g2: f64,
-    /// The effect size: 1 is twice as frequent.
-    pub log_ratio: f64,
-    /// The number of the group's texts that have it. Version 0.3.0 does not say.
-    pub texts: Option<u64>,
-    /// The name of a text without which it would hardly set its group apart.
-    pub due_to: Option<String>,
-}
-
-impl From<RangedKeywords> for KeywordList {
-    fn from(RangedKeywords { mode, by, keywords }: RangedKeywords) -> KeywordList {
-        let plain = |RangedKeyword { name, document, word, count, elsewhere, g2, log_ratio, .. }| {
-            KeywordView { name, document, word, count, elsewhere, g2, log_ratio }
-        };
-        KeywordList { mode, by, keywords: keywords.into_iter().map(plain).collect() }
-    }
-}
-
-impl Question for WithRanges {
-    type Answer = RangedKeywords;
-    const NAME: &str = Distinctive::NAME;
-    const OPERATION: &str = Distinctive::OPERATION;
-    const ANALYSIS: &[&str] = Distinctive::ANALYSIS;
-    const QUOTES_TEXTS: bool = Distinctive::QUOTES_TEXTS;
-    const HIDES_WORDS: bool = Distinctive::HIDES_WORDS;
-
-    fn check(&self, mode: Mode) -> Result<(), Error> {
-        self.question.check(mode)
-    }
-
-    fn takes_rows(&self) -> bool {
-        self.question.takes_rows()
-    }
-
-    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<RangedKeywords, C::Error> {
-        self.question.with_ranges(corpus, options)
-    }
-
-    fn report<'a>(&self, list: &'a RangedKeywords) -> Result<Vec<Block<'a>>, Error> {
-        Ok(report(list.sheet()))
-    }
-}
-
-impl Answer for RangedKeywords {
-    fn sheet(&self) -> Sheet<'_> {
-        let mut sheet = KeywordList::from(self.clone()).to_sheet();
-        if self.by.is_some() {
-            sheet.head.push("texts");
-            for (row, keyword) in sheet.rows.iter_mut().zip(&self.keywords) {
-                row.push(keyword.texts.map_or(Cell::Empty, Cell::from));
-            }
-        }
-        sheet
-    }
-}
 
 #[derive(Clone, Default)]
 pub struct TextRange {
@@ -207,7 +102,7 @@ pub fn add_rows<C: Corpus>(corpus: &C, classes: &[u32], found: &mut [Ranged]) ->
     Ok(())
 }
 
-pub fn warning(keywords: &[RangedKeyword]) -> Option<String> {
+pub fn warning(keywords: &[KeywordView]) -> Option<String> {
     let lone: Vec<String> =
         keywords.iter().filter_map(|it| Some(format!("“{}” ({})", it.word, it.due_to.as_ref()?))).collect();
     let named = lone[..lone.len().min(NAMED_MAX)].join(", ");
@@ -219,7 +114,7 @@ pub fn warning(keywords: &[RangedKeyword]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use crate::distinctive::Distinctive;
     use crate::testing::answer;
     use crate::{Analysis, Common};
 
@@ -227,13 +122,12 @@ mod tests {
     fn a_keyword_from_one_text_is_reported() {
         let texts = [("a", "sea ahab "), ("a", "sea the "), ("b", "the road "), ("b", "the road ")];
         let texts = texts.map(|(key, words)| format!("{key}\t{}", words.repeat(20)));
-        let question = WithRanges::new(Distinctive { by: Some("key".into()), ..Distinctive::default() });
+        let question = Distinctive { by: Some("key".into()), ..Distinctive::default() };
         let found =
             answer(question, Analysis::default(), Common::default(), &texts.each_ref().map(String::as_str))
                 .unwrap();
 
-        let ranges: Vec<_> =
-            found.found.answer.keywords.iter().map(|it| (&*it.word, it.texts.unwrap())).collect();
+        let ranges: Vec<_> = found.answer.keywords.iter().map(|it| (&*it.word, it.texts)).collect();
         assert_eq!(ranges[..2], [("sea", 2), ("ahab", 1)]);
         assert_eq!(found.warnings, ["single texts account for 1 keyword: “ahab” (0)"]);
     }

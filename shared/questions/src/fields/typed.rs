@@ -366,7 +366,7 @@ mod tests {
         let question = Mentions::new(Trend { words: vec!["fog".into()], by: Some(by.into()), group: None });
         let found =
             answer(question, Analysis::default(), Common::default(), texts).map_err(|error| error.message)?;
-        let table = found.found.answer.table;
+        let table = found.answer.table;
         let points = table.points.iter().zip(&table.rows[0].hits);
         let points: Vec<_> = points
             .map(|(point, hits)| format!("{} {hits}/{}", table.steps[point.step], point.total))

@@ -1,6 +1,6 @@
 //! Shows the members of groups, next to any answer.
 
-use crate::Answer;
+use crate::Answered;
 use crate::report::{Block, thousands};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -19,23 +19,6 @@ pub struct Form {
     pub count: u64,
 }
 
-/// An answer, and the forms of its words.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct WithForms<A> {
-    /// The question's own answer.
-    #[serde(flatten)]
-    pub answer: A,
-    /// `None` unless word forms are grouped.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub forms: Option<Forms>,
-}
-
-impl<A> From<A> for WithForms<A> {
-    fn from(answer: A) -> WithForms<A> {
-        WithForms { answer, forms: None }
-    }
-}
-
 /// The column of words, if the table has one.
 pub(super) fn words_in<'a>(sheet: &'a Sheet<'_>) -> impl Iterator<Item = &'a str> {
     let column = sheet.head.iter().position(|name| *name == "word");
@@ -45,7 +28,7 @@ pub(super) fn words_in<'a>(sheet: &'a Sheet<'_>) -> impl Iterator<Item = &'a str
         .filter_map(move |row| if let Cell::Text(word) = &row[column?] { Some(word.as_str()) } else { None })
 }
 
-impl<A> WithForms<A> {
+impl<A> Answered<A> {
     /// Such as `free 12, freed 3`.
     pub fn members(&self, word: &str) -> Option<String> {
         let forms = self.forms.as_ref()?.get(word)?.iter();
@@ -85,24 +68,5 @@ impl<A> WithForms<A> {
                 .filter_map(|word| Some(Block::Note(format!("forms of {word}: {}", self.members(word)?)))),
         );
         report
-    }
-}
-
-impl<A: Answer> Answer for WithForms<A> {
-    fn sheet(&self) -> Sheet<'_> {
-        self.add_to_sheet(self.answer.sheet())
-    }
-
-    fn next_page(&self) -> Option<(usize, &str)> {
-        self.answer.next_page()
-    }
-
-    fn append(&mut self, page: Self) {
-        self.answer.append(page.answer);
-        self.forms.iter_mut().zip(page.forms).for_each(|(forms, more)| forms.extend(more));
-    }
-
-    fn take_rows(&mut self) -> Vec<impl Serialize + use<A>> {
-        self.answer.take_rows()
     }
 }

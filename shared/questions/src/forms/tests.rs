@@ -208,8 +208,7 @@ fn irregular_forms_are_grouped_and_a_hidden_form_hides_its_group() {
 fn a_stop_word_hides_no_other_form() {
     let french = Analysis { forms: Some("french".into()), ..Analysis::default() };
     let common = Common { stop_words: "tant".into(), ..Common::default() };
-    let list =
-        answer(word_list(), french, common, &["tant tant tant tante tante tantes"]).unwrap().found.answer;
+    let list = answer(word_list(), french, common, &["tant tant tant tante tante tantes"]).unwrap().answer;
     assert_eq!(list.words.iter().map(|row| (&*row.word, row.count)).collect::<Vec<_>>(), [("tante", 3)]);
 }
 

@@ -15,7 +15,7 @@ fn brackets_group_and_the_answer_lists_what_matched() {
     let found =
         search("it (is|was (|not) late)|he", "words", false, "It is. It was late, he was wet, it is.");
     assert!(found.searches[0].summary().unwrap().ends_with("matches it is 2, he 1, it was late 1"));
-    assert_eq!((found.found.answer.hits, found.warnings), (Some(4), vec![]));
+    assert_eq!((found.answer.hits, found.warnings), (Some(4), vec![]));
     assert!(
         Syntax::plain(Mode::Words).query(&"(a|b) ".repeat(9)).unwrap_err().message.contains("alternatives")
     );
@@ -40,7 +40,7 @@ fn near_misses_come_with_a_way_to_include_them() {
         );
 
         let wider = search(matches.wider_pattern.as_ref().unwrap(), "words", false, text);
-        assert_eq!(wider.found.answer.hits, found.found.answer.hits.map(|hits| hits + missed), "{phrase}");
+        assert_eq!(wider.answer.hits, found.answer.hits.map(|hits| hits + missed), "{phrase}");
     }
 }
 
@@ -72,10 +72,10 @@ fn a_sign_that_is_dropped_or_cannot_match_gets_a_warning() {
 #[test]
 fn expressions_follow_the_word_rules() {
     assert_eq!(
-        search("caf[éè]s?|ÉCOLES?", "words,no-accents", true, "café cafes école").found.answer.hits,
+        search("caf[éè]s?|ÉCOLES?", "words,no-accents", true, "café cafes école").answer.hits,
         Some(3)
     );
-    assert_eq!(search("İzmir.*|I.ık", "words,turkish", true, "İzmirli ışık").found.answer.hits, Some(2));
+    assert_eq!(search("İzmir.*|I.ık", "words,turkish", true, "İzmirli ışık").answer.hits, Some(2));
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn each_hit_has_the_same_chance_to_be_sampled() {
     let sample = |seed| {
         let common = Common { sample: Some(2), seed: Some(seed), ..Common::default() };
         let question = Find { phrase: "a".into(), ..Find::default() };
-        answer(question, Analysis::default(), common, &["a", "a", "a a a a a a"]).unwrap().found.answer.lines
+        answer(question, Analysis::default(), common, &["a", "a", "a a a a a a"]).unwrap().answer.lines
     };
     assert_eq!(sample(7), sample(7));
 
@@ -102,7 +102,7 @@ proptest! {
         let is_near = |at: &usize| (0..words.len()).any(|other| words[other] == "b" && other.abs_diff(*at) <= distance);
         let (near, far): (Vec<_>, Vec<_>) = (0..words.len()).filter(|at| words[*at] == "a").partition(is_near);
         for (operator, expected) in [("NEAR", near), ("NOT NEAR", far)] {
-            let lines = search(&format!("a {operator}/{distance} b"), "words", false, &words.join(" ")).found.answer.lines;
+            let lines = search(&format!("a {operator}/{distance} b"), "words", false, &words.join(" ")).answer.lines;
             prop_assert_eq!(lines.iter().map(|line| line.at as usize / 2).collect::<Vec<_>>(), expected);
         }
     }

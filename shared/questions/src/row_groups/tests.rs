@@ -275,7 +275,7 @@ fn row_groups_answer_as_single_texts_do() {
         compare(answer::<trend::Trend>, &parameters);
         compare(answer::<mentions::Mentions>, &parameters);
         compare(answer::<dispersion::Dispersion>, &parameters);
-        compare(answer::<distinctive::WithRanges>, &parameters);
+        compare(answer::<distinctive::Distinctive>, &parameters);
         compare(answer::<variety::Variety>, &parameters);
         parameters["sort"] = json!("g2");
         compare(answer::<collocates::Collocates>, &parameters);

@@ -9,14 +9,13 @@ use crate::page::browser::address;
 use crate::page::browser::http::{Answer, Fetched, use_fetched};
 use api::client::Request;
 use measures::ComparisonReport;
-use questions::forms::WithForms;
 use questions::keywords::Compare;
 use questions::matches::Listed;
 use questions::mentions::MentionTable;
 use questions::parts::CHAPTERS;
 use questions::selection::Selection;
 use questions::trend::TrendTable;
-use questions::{Analysis, Common, Question, Signature, Subject};
+use questions::{Analysis, Answered, Common, Question, Signature, Subject};
 use serde::de::DeserializeOwned;
 use std::marker::PhantomData;
 use std::rc::Rc;
@@ -135,7 +134,7 @@ impl From<Query<MentionTable>> for Query<TrendTable> {
     }
 }
 
-pub type Found<A> = Answer<WithForms<A>>;
+pub type Found<A> = Answer<Answered<A>>;
 
 /// Asks again when the query changes, and has the page show the warnings. Returns `None` while loading, or without a query.
 #[hook]

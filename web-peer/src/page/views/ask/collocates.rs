@@ -7,9 +7,8 @@ use crate::page::state::sentences;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
 use crate::page::widgets::markup::headings;
-use questions::Answer as _;
 use questions::collocates::{self, CollocateList, CollocateView};
-use questions::forms::WithForms;
+use questions::{Answer as _, Answered};
 use yew::prelude::*;
 
 const SHOWN: u64 = 25;
@@ -35,7 +34,7 @@ pub fn Collocates(props: &Props) -> Html {
     html! { <div id="collocates"><h3>{ "Collocates" }</h3>{ found }<Hiding /></div> }
 }
 
-fn table(found: &WithForms<CollocateList>, on_word: &Callback<String>) -> Html {
+fn table(found: &Answered<CollocateList>, on_word: &Callback<String>) -> Html {
     let list = &found.answer;
     let collocates = &list.collocates;
     let export = export::table(&format!("collocates of {}", list.word), found.sheet());

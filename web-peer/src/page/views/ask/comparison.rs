@@ -17,7 +17,7 @@ use crate::page::widgets::markup::naming;
 use crate::page::widgets::settings::settings;
 use base::ids::JobId;
 use measures::{ComparedWord, ComparisonReport};
-use questions::forms::WithForms;
+use questions::Answered;
 use questions::mentions::Mentions;
 use questions::trend::{Trend, TrendTable};
 use std::collections::BTreeMap;
@@ -79,7 +79,7 @@ pub fn Comparison(props: &Props) -> Html {
         _ if a == b => {
             html! { <p class="hint">{ "Both sides are the same texts. Choose others to compare them with." }</p> }
         }
-        Some(Ok(found @ WithForms { answer: report, .. })) => {
+        Some(Ok(found @ Answered { answer: report, .. })) => {
             tables = html! {
                 <>
                     if report.mode != options.common.mode {
@@ -136,12 +136,12 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize, selection: &str) -
     let by_field = field.filter(|_| job.is_none() && !words.is_empty());
     let mentions =
         by_field.map(|by| Mentions::new(Trend { words: words.clone(), by: Some(by), group: None }));
-    let mentions = use_answer::<WithForms<TrendTable>>(
+    let mentions = use_answer::<Answered<TrendTable>>(
         mentions.map(|it| options.ask(&it).into_path()).unwrap_or_default(),
     );
     let found = use_frequencies(if job.is_some() { words } else { Vec::new() }, &options);
 
-    if let Some(Ok(WithForms { answer, .. })) = mentions.as_deref() {
+    if let Some(Ok(Answered { answer, .. })) = mentions.as_deref() {
         let all = answer.points.iter().map(|point| point.total).sum();
         let texts = answer.rows.iter().map(|row| (row.word.clone(), row.hits.iter().sum()));
         return (all > 1 && answer.left_out == 0).then(|| (all, texts.collect()));

@@ -10,10 +10,9 @@ use crate::page::state::request::{Options, Query, use_options};
 use crate::page::state::sentences;
 use crate::page::widgets::export::{self, Quotation};
 use crate::page::widgets::markup::{value_of, warning};
-use questions::Answer as _;
 use questions::concordance::{Find, HitOrder, LineList, LineView};
-use questions::forms::WithForms;
 use questions::parts::locate;
+use questions::{Answer as _, Answered};
 use std::rc::Rc;
 use web_sys::Element;
 use yew::prelude::*;
@@ -59,7 +58,7 @@ impl Pages {
 
     /// Appends the hits of a page that are before the byte `end`.
     fn with(self, fetched: &Fetched, end: u64) -> Pages {
-        let mut page = match fetched.parse::<WithForms<LineList>>() {
+        let mut page = match fetched.parse::<Answered<LineList>>() {
             Ok(found) => found.answer,
             Err(reason) => return Pages { trouble: Some(reason), is_waiting: false, ..self },
         };

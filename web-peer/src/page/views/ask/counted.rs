@@ -4,7 +4,7 @@ use crate::page::browser::format::count;
 use crate::page::state::request::use_options;
 use crate::page::state::word_uses::use_uses;
 use crate::page::widgets::markup::warning;
-use questions::forms::WithForms;
+use questions::Answered;
 use questions::trend::TrendTable;
 use yew::prelude::*;
 
@@ -15,7 +15,7 @@ type Member = (String, Option<u64>);
 pub struct Counted(Vec<(String, Vec<Member>)>);
 
 #[hook]
-pub fn use_counted(found: Option<&WithForms<TrendTable>>, texts: &str) -> Counted {
+pub fn use_counted(found: Option<&Answered<TrendTable>>, texts: &str) -> Counted {
     let options = use_options(texts);
     let groups = found.and_then(|found| found.forms.as_ref());
     let members = |word: &str| match groups.and_then(|groups| groups.get(&word.to_lowercase())) {

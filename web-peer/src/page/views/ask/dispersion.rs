@@ -13,9 +13,8 @@ use crate::page::state::sentences;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::headings;
 use base::ids::DocumentId;
-use questions::Answer as _;
 use questions::dispersion::{SpreadList, SpreadView};
-use questions::forms::WithForms;
+use questions::{Answer as _, Answered};
 use std::fmt::Write as _;
 use std::rc::Rc;
 use web_sys::Element;
@@ -25,7 +24,7 @@ use yew::prelude::*;
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub phrase: String,
-    pub answer: Answer<WithForms<SpreadList>>,
+    pub answer: Answer<Answered<SpreadList>>,
 }
 
 fn chart(phrase: &str, texts: &[SpreadView], folder: &Folder) -> Rc<Chart> {
@@ -44,7 +43,7 @@ pub fn Dispersion(props: &Props) -> Html {
     // Which text, and which of its places.
     let opened = use_state(|| None::<(DocumentId, usize)>);
     let folder = use_folder();
-    let Ok(WithForms { answer: spread, .. }) = &**answer else { return Html::default() };
+    let Ok(Answered { answer: spread, .. }) = &**answer else { return Html::default() };
     let export = export::table(&format!("dispersion of {phrase}"), spread.sheet());
     let open = |document: DocumentId| {
         let opened = opened.clone();

@@ -2,7 +2,7 @@
 
 use crate::page::browser::format::{count, figure, rate};
 use crate::page::widgets::markup::{self, warning};
-use questions::forms::WithForms;
+use questions::Answered;
 use yew::prelude::*;
 
 /// A figure with a bar below it, as long as its share of the largest.
@@ -85,7 +85,7 @@ pub fn formulas(formulas: &[String]) -> Html {
 }
 
 /// Lists the members of an answer's groups of word forms. Many are folded away.
-pub fn forms<A>(found: &WithForms<A>) -> Html {
+pub fn forms<A>(found: &Answered<A>) -> Html {
     let words = found.forms.iter().flat_map(|forms| forms.keys());
     let groups: Vec<_> =
         words.filter_map(|word| Some(format!("“{word}” stands for {}", found.members(word)?))).collect();

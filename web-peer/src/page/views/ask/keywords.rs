@@ -19,7 +19,7 @@ use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
 use crate::page::widgets::settings::settings;
 use questions::Answer as _;
-use questions::distinctive::{Distinctive, RangedKeyword, WithRanges};
+use questions::distinctive::{Distinctive, KeywordView};
 use questions::parts::{FRONT_MATTER, locate};
 use yew::prelude::*;
 
@@ -55,16 +55,16 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
     }
 
     let options = use_options_by_part(texts, by == BY_PART);
-    let answer = use_ask(Some(options.ask(&WithRanges::new(question.clone()))));
+    let answer = use_ask(Some(options.ask(&question)));
 
     let folder = use_folder();
-    let name = |first: &RangedKeyword| {
+    let name = |first: &KeywordView| {
         first.name.as_ref().map_or_else(|| sentences::unsaid(field), |name| folder.shorten(name))
     };
     let read_hit = use_first_hit(on_ask.clone(), false);
     let chosen = Chosen::read(texts, fields);
     let selected = chosen.texts();
-    let card = |keywords: &&[RangedKeyword]| {
+    let card = |keywords: &&[KeywordView]| {
         let first = &keywords[0];
         let name = name(&keywords[0]);
         let mut values = fields.iter().filter(|it| it.name == field).flat_map(|it| &it.values);
@@ -125,11 +125,8 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
                     meaning.to_owned()
                 }
             };
-            let mark = |it: &RangedKeyword| Mark {
-                label: it.word.clone(),
-                value: it.count as f64,
-                ..Mark::default()
-            };
+            let mark =
+                |it: &KeywordView| Mark { label: it.word.clone(), value: it.count as f64, ..Mark::default() };
             let panels = all.iter().take(PICTURED_MAX).map(|keywords| Panel {
                 title: name(&keywords[0]),
                 marks: keywords.iter().map(mark).collect(),
@@ -158,8 +155,8 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
     }
 }
 
-fn ranges(keywords: &[RangedKeyword]) -> Html {
-    let each = keywords.iter().filter_map(|it| Some(format!("{} {}", it.word, it.texts?)));
+fn ranges(keywords: &[KeywordView]) -> Html {
+    let each = keywords.iter().map(|it| format!("{} {}", it.word, it.texts));
     html! { <p class="quiet">{ "Texts with each: " }<bdi>{ each.collect::<Vec<_>>().join(", ") }</bdi></p> }
 }
 

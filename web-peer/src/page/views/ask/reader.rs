@@ -18,8 +18,8 @@ use crate::page::state::sentences;
 use crate::page::widgets::markup::{menu, value_of};
 use base::ids::DocumentId;
 use gloo_timers::callback::Timeout;
+use questions::Answered;
 use questions::concordance::LineList;
-use questions::forms::WithForms;
 use questions::parts::{Outline, PartList};
 use questions::passage::{PAGE_BYTES, Paragraph, Passage, TextPage, TextRun};
 use web_sys::window;
@@ -56,7 +56,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     let outlined = document.filter(|text| text.bytes <= OUTLINED_BYTES_MAX);
     // The parts only make a menu here, so a text without chapters needs no warning.
     let outline_path = outlined.map(|_| plain.ask(&outline).into_path());
-    let outline = use_answer::<WithForms<PartList>>(outline_path.unwrap_or_default());
+    let outline = use_answer::<Answered<PartList>>(outline_path.unwrap_or_default());
 
     // Word forms would cost a pass over the text.
     let options = if phrase.is_empty() { plain } else { options };
@@ -65,7 +65,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
         options.clone().with_matches().ask(&Passage { at: 0, bytes: PAGE_BYTES, mark: Some(mark) })
     }));
     let path = options.ask(&Passage { at: *at, bytes: PAGE_BYTES, mark: given(phrase) }).into_path();
-    let page = use_latest::<WithForms<TextPage>>(document.map(|_| path.clone()).unwrap_or_default());
+    let page = use_latest::<Answered<TextPage>>(document.map(|_| path.clone()).unwrap_or_default());
     use_effect_with(page.as_ref().map(|(path, _)| path.clone()), |_| _ = centre("#reader [aria-current]"));
 
     let among = if filter == *text { "" } else { &filter };
@@ -123,7 +123,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     html! {
         <div id="reader">
             <div class="title"><h2 class="asked"><bdi>{ folder.shorten(&if is_row { document.name.clone() } else { model.document_name(document.id) }) }</bdi></h2>{ contents }</div>
-            if let Some(Ok(WithForms { answer: page, .. })) = answer {
+            if let Some(Ok(Answered { answer: page, .. })) = answer {
                 <small>{ "Tap or click a word to ask about it." }</small>
                 { (!phrase.is_empty()).then(|| hits(page, *at, current.map_or(&document.name, |part| &part.title), &go)) }
                 <article onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
@@ -189,7 +189,7 @@ pub fn use_first_hit(on_ask: Callback<Question>, is_typed: bool) -> Callback<Sta
         let path = first_hit(&options, &phrase, &texts, at).into_path();
         let on_ask = on_ask.clone();
         let open = move |fetched: Fetched| {
-            let found = fetched.parse::<WithForms<LineList>>().ok();
+            let found = fetched.parse::<Answered<LineList>>().ok();
             let hit = found.and_then(|found| found.answer.lines.into_iter().next());
             let (text, at) = hit.map_or((text, at), |hit| (hit.document, hit.at));
             on_ask.emit(Question::reading(text, at, &phrase));

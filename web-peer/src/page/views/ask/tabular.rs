@@ -11,9 +11,8 @@ use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{menu, warning};
 use crate::page::widgets::settings::settings;
-use questions::forms::WithForms;
 use questions::frequencies::Frequencies;
-use questions::{Answer, Subject as _};
+use questions::{Answer, Answered, Subject as _};
 use tables::{Cell, Sheet};
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
@@ -182,7 +181,7 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
 }
 
 fn answer<A: Answer>(fetched: &Fetched) -> Html {
-    match fetched.parse::<WithForms<A>>() {
+    match fetched.parse::<Answered<A>>() {
         Ok(found) => {
             html! { <>{ view(&found.answer.sheet()) }{ export::table("table", found.answer.sheet()) }{ forms(&found) }</> }
         }

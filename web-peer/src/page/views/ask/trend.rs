@@ -24,14 +24,13 @@ use crate::page::widgets::markup::{menu, quoting};
 use crate::page::widgets::settings::settings;
 use base::limits;
 use measures::per_million;
-use questions::Analysis;
 use questions::changes::Changes;
 use questions::fields::{number_of, positions};
-use questions::forms::WithForms;
 use questions::mentions::{self, Mentions};
 use questions::parts::FRONT_MATTER;
 use questions::selection::equality;
 use questions::trend::{self, TrendPoint, TrendTable};
+use questions::{Analysis, Answered};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -314,7 +313,7 @@ struct FiguresProps {
 /// A component, so that a large table is not built again at each event of the cluster.
 #[component]
 fn Figures(props: &FiguresProps) -> Html {
-    let Some(Ok(WithForms { answer, .. })) = props.answer.as_deref() else { return Html::default() };
+    let Some(Ok(Answered { answer, .. })) = props.answer.as_deref() else { return Html::default() };
     let long_form = if props.is_share { mentions::long_form } else { TrendTable::long_form };
     html! { <details><summary>{ "As a table" }</summary>{ tabular::view(&long_form(answer, false)) }{ export::noted_table("trend table", &props.counted, long_form(answer, true)) }</details> }
 }

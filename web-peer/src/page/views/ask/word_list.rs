@@ -17,9 +17,8 @@ use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::{HiddenWords, filters, use_waits_for_language};
 use crate::page::widgets::typing::use_typed;
 use node::state_machine::{Job, JobKind, JobState};
-use questions::Answer as _;
-use questions::forms::WithForms;
 use questions::word_list::{self, FrequencyList, Order};
+use questions::{Answer as _, Answered};
 use std::cell::Cell;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -50,7 +49,7 @@ pub fn WordList(props: &Props) -> Html {
     let question = word_list::WordList { prefix: (*prefix).clone(), min: 0, order: Order::Count };
     let fetched = use_asked(options.ask(&question).page(ranking.limit() as u64, "").into_path(), revision);
     let waits = use_waits_for_language(fetched.is_some() && prefix.is_empty());
-    let answer = fetched.filter(|_| !waits).map(|fetched| fetched.answer::<WithForms<FrequencyList>>());
+    let answer = fetched.filter(|_| !waits).map(|fetched| fetched.answer::<Answered<FrequencyList>>());
 
     let mode = options.common.mode;
     let selected = use_texts(model, texts, revision);
@@ -114,7 +113,7 @@ pub fn WordList(props: &Props) -> Html {
 }
 
 fn list(
-    found: &WithForms<FrequencyList>,
+    found: &Answered<FrequencyList>,
     only_text: Option<String>,
     starting: &str,
     job: Option<&Rc<Job>>,
