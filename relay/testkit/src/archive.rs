@@ -54,6 +54,7 @@ pub fn unpack(archive: &Path, to: &Path) {
 
 /// Packs a folder as a reproducible `.tar.xz` file, in which holes take no space. Needs GNU tar and xz.
 pub fn pack(folder: &Path, archive: &Path) {
+    std::fs::create_dir_all(archive.parent().expect("a file is in a folder")).expect("our own folder");
     let options = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--sparse", "-cJf"];
     let packed = Command::new("tar").args(options).arg(archive).arg("-C").arg(folder).arg(".").status();
     assert!(packed.expect("tar is installed").success());

@@ -1,12 +1,15 @@
 //! What earlier releases stored opens whole: `tests/stores/servers` has a small cluster of each, made by its own commands, with questions and
 //! the answers that it gave, and from 4b76708 on with a backup. `tests/stores/relays` has linked relays, and invitations to their room.
 //! `tests/stores/rooms` has kept rooms, and `tests/stores/sources` a project with tables, versions and rounds of hand-ins.
+//! `tests/stores/tables` has row groups, and `tests/stores/migrate` clusters that have stopped at old levels.
 //!
 //! `cargo xtask store COMMIT` makes the next one.
 
+mod migrate;
 mod relays;
 mod rooms;
 mod sources;
+mod tables;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -37,6 +40,39 @@ impl Question {
         let output = ask(link, program, command).await;
         Question { command: command.iter().map(|word| (*word).to_owned()).collect(), output }
     }
+
+    async fn ask_all(link: &str, program: &Path, commands: &[&[&str]]) -> Vec<Question> {
+        let mut questions = Vec::new();
+        for command in commands {
+            questions.push(Question::ask(link, program, command).await);
+        }
+        questions
+    }
+
+    /// The list of a room's texts, and the content of each.
+    async fn ask_for_texts(link: &str, program: &Path) -> Vec<Question> {
+        let mut questions = vec![Question::ask(link, program, &["documents", "ls", "--json"]).await];
+        let listed: Value = serde_json::from_str(&questions[0].output).expect("JSON");
+        for document in listed["documents"].as_array().expect("a list") {
+            let id = document["id"].as_str().expect("an id");
+            questions.push(Question::ask(link, program, &["documents", "get", id]).await);
+        }
+        questions
+    }
+
+    /// The list of a room's counts, and the figures and words of each.
+    async fn ask_for_results(link: &str, program: &Path) -> Vec<Question> {
+        let mut questions = vec![Question::ask(link, program, &["jobs", "ls", "--json"]).await];
+        let listed: Value = serde_json::from_str(&questions[0].output).expect("JSON");
+        for job in listed["jobs"].as_array().expect("a list") {
+            let id = job["id"].as_str().expect("an id");
+            questions.push(Question::ask(link, program, &["jobs", "show", id, "--json"]).await);
+            if job["deleted"].is_null() {
+                questions.push(Question::ask(link, program, &["jobs", "words", id, "--csv"]).await);
+            }
+        }
+        questions
+    }
 }
 
 /// The stores of one kind, by their file names.
@@ -62,6 +98,18 @@ fn questions_in(data: &Path) -> Vec<Question> {
     serde_json::from_slice(&questions).expect("questions")
 }
 
+fn write_questions(data: &Path, questions: &[Question]) {
+    let questions = serde_json::to_vec_pretty(questions).expect("questions are JSON");
+    std::fs::write(data.join("questions.json"), questions).expect("the folder of a test can be written");
+}
+
+/// A new data folder, in which this program has restored the backup.
+async fn restored(backup: &Path) -> TempDir {
+    let data = tempfile::tempdir().expect("a directory for a test can be made");
+    wordraft(&["restore", text(backup), "--data", text(data.path())], b"").await.output();
+    data
+}
+
 #[tokio::test]
 async fn the_store_of_every_release_opens_whole() {
     for (release, data) in unpacked("servers") {
@@ -77,10 +125,7 @@ async fn the_backup_of_every_release_is_restored_whole() {
     stores.retain(|(_, data)| data.path().join(BACKUP).exists());
     assert!(!stores.is_empty());
     for (release, data) in stores {
-        let restored = tempfile::tempdir().expect("a directory for a test can be made");
-        wordraft(&["restore", text(&data.path().join(BACKUP)), "--data", text(restored.path())], b"")
-            .await
-            .output();
+        let restored = restored(&data.path().join(BACKUP)).await;
         let relay = TestRelay::start_in(restored, &wordraft_binary(), 1, &[]).await;
         let mut questions = questions_in(data.path());
         for question in questions.iter_mut().filter(|question| question.command[0] == "kv") {
@@ -166,31 +211,12 @@ async fn a_store_is_made() {
     relay.cluster().see_member("Away").await;
     run(&["members", "set", "Away", "non-voter"]).await;
 
-    let mut questions = Vec::new();
-    let mut note = async |command: &[&str]| {
-        let question = Question::ask(&link, &program, command).await;
-        let answer: Value = serde_json::from_str(&question.output).unwrap_or_default();
-        questions.push(question);
-        answer
-    };
-    let documents = note(&["documents", "ls", "--json"]).await;
-    for document in documents["documents"].as_array().expect("a list") {
-        note(&["documents", "get", document["id"].as_str().expect("an id")]).await;
-    }
-    let jobs = note(&["jobs", "ls", "--json"]).await;
-    for job in jobs["jobs"].as_array().expect("a list") {
-        let id = job["id"].as_str().expect("an id");
-        note(&["jobs", "show", id, "--json"]).await;
-        if job["deleted"].is_null() {
-            note(&["jobs", "words", id, "--csv"]).await;
-        }
-    }
-    note(&["kv", "ls", "--values", "--json"]).await;
+    let mut questions = Question::ask_for_texts(&link, &program).await;
+    questions.extend(Question::ask_for_results(&link, &program).await);
+    questions.push(Question::ask(&link, &program, &["kv", "ls", "--values", "--json"]).await);
     run(&["backup", text(&relay.data().join(BACKUP))]).await;
     relay.stop().await;
-    let questions = serde_json::to_string_pretty(&questions).expect("questions are JSON");
-    std::fs::write(relay.data().join("questions.json"), questions)
-        .expect("the folder of a test can be written");
+    write_questions(relay.data(), &questions);
     archive::pack(relay.data(), &archive::new_store("servers"));
 }
 

@@ -1,6 +1,6 @@
 //! The rooms that a release has kept open in full: from its folder, from its backup, and from a room's download.
 
-use super::{BACKUP, Question, ask, check_answers, questions_in, text, unpacked};
+use super::{BACKUP, Question, ask, check_answers, questions_in, restored, text, unpacked, write_questions};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fs;
@@ -74,9 +74,7 @@ async fn the_kept_rooms_of_every_release_open_whole() {
 async fn the_backup_and_the_download_of_every_releases_rooms_are_restored_whole() {
     let program = wordraft_binary();
     for (release, data) in unpacked("rooms") {
-        let restored = tempfile::tempdir().unwrap();
-        let backup = data.path().join(BACKUP);
-        testkit::wordraft(&["restore", text(&backup), "--data", text(restored.path())], b"").await.output();
+        let restored = restored(&data.path().join(BACKUP)).await;
         let relay = start(&program, restored.path()).await;
         check_rooms(&release, &relay, data.path()).await;
 
@@ -124,7 +122,7 @@ async fn a_store_is_made() {
 
     let notes = Notes { room, deleted_room, to_manage, to_read };
     fs::write(data.join("notes.json"), serde_json::to_vec_pretty(&notes).unwrap()).unwrap();
-    fs::write(data.join("questions.json"), serde_json::to_vec_pretty(&questions).unwrap()).unwrap();
+    write_questions(data, &questions);
     archive::pack(data, &archive::new_store("rooms"));
 }
 
@@ -152,16 +150,13 @@ async fn fill(link: &str, program: &Path) -> Vec<Question> {
     let report = run(&["count", "--documents", "author=Iñaki", "--mode", "words,social", "--json"]).await;
     let report: Value = serde_json::from_str(&report).unwrap();
 
-    let mut questions = Vec::new();
-    for command in [
+    let commands = [
         &["documents", "ls", "--json"][..],
         &["documents", "get", "author=Iñaki"],
         &["documents", "get", "author=Zoë"],
         &["documents", "get", WORD_LIST],
         &["jobs", "words", report["job"].as_str().unwrap(), "--csv"],
         &["kv", "get", "week"],
-    ] {
-        questions.push(Question::ask(link, program, command).await);
-    }
-    questions
+    ];
+    Question::ask_all(link, program, &commands).await
 }

@@ -1,23 +1,29 @@
-//! A release's project opens in full, with its tables, versions and rounds of hand-ins, and work on it can continue.
+//! A release's project opens in full, with its tables, versions, trash and rounds of hand-ins, and work on it can continue.
 
 use super::rooms::{link, start};
-use super::{BACKUP, Question, ask, check_answers, has_all, questions_in, text, unpacked};
+use super::{
+    BACKUP, Question, ask, check_answers, has_all, questions_in, restored, text, unpacked, write_questions,
+};
 use base::ids::Hash;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::fs;
+use std::fs::{self, File};
 use std::path::Path;
 use std::process::Command;
 use testkit::machine::{SECRET, token};
 use testkit::{Answer, Http, Machine, Process, archive, wordraft_binary};
 
 const FOLDER: &str = "letters";
+/// A room follows only the folder at the path that it has recorded, so all tests have the project there.
+const PROJECT: &str = "/tmp/wordraft-sample-project/letters";
 const RECORDS: &str = "wordraft/projects";
 const DOWNLOAD: &str = "letters.zip";
 const DIARY: &str =
     "id,date,entry\nmon,2023-05-30,Fog over the harbour\ntue,17.06.2023,Rain and fog\nfri,2024-02-29,Snow\n";
 const SURVEY: &str = "stars,answer\n1,Late again\n5,A calm crossing\n4,A calm crossing\n";
+const INTERVIEW: &str =
+    "Island voices\nMira: Why this island?\nJon: Herring.\nMira: And now?\nJon: I stay.\n";
 const ALL_WORDS: [&str; 3] = ["count", "--documents=*", "--csv"];
 
 /// What the test has to know besides the folder.
@@ -99,30 +105,52 @@ impl Room<'_> {
     }
 }
 
+/// The empty folder at [`PROJECT`]. The lock keeps other runs of these tests out of it.
+struct ProjectFolder {
+    _lock: File,
+}
+
+impl ProjectFolder {
+    fn take() -> ProjectFolder {
+        let folder = Path::new(PROJECT);
+        fs::create_dir_all(folder).unwrap();
+        let lock = File::create(folder.with_extension("lock")).unwrap();
+        lock.lock().unwrap();
+
+        fs::remove_dir_all(folder).unwrap();
+        fs::create_dir(folder).unwrap();
+        ProjectFolder { _lock: lock }
+    }
+}
+
+fn copy_files(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for file in from.read_dir().unwrap().map(Result::unwrap) {
+        fs::copy(file.path(), to.join(file.file_name())).unwrap();
+    }
+}
+
 /// Runs `open --project` until the room has caught up with the folder.
 async fn update_project(relay: &Machine, data: &Path) {
     let mut open = Command::new(&relay.program);
-    open.args(["open", "--no-browser", "--project", FOLDER, "--relay", &relay.link()]);
-    open.current_dir(data).env("XDG_DATA_HOME", data);
+    open.args(["open", "--no-browser", "--project", PROJECT, "--relay", &relay.link()]);
+    open.env("XDG_DATA_HOME", data);
 
     let mut open = Process::start("open", open);
     open.logged("that it follows the folder", |line| line.find("Ctrl-C")).await;
     open.stop().await;
 }
 
-/// Replaces the folder's path in the project's record, and the record's name.
-fn move_record(data: &Path, folder: &str, name: &str) {
+/// Renames the project's record, which is a `.json` in 0.4.0, and later a `.cache`.
+fn move_record(data: &Path, name: &str) {
     let records = data.join(RECORDS);
     let mut files = records.read_dir().unwrap().map(|file| file.unwrap().path());
-    let file = files.find(|file| file.extension().is_some_and(|ending| ending == "json")).unwrap();
-    let mut record: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-
-    record["folder"] = folder.into();
-    fs::remove_file(file).unwrap();
-    fs::write(records.join(format!("{name}.json")), record.to_string()).unwrap();
+    let file = files.find(|file| file.extension().is_some_and(|ending| ending != "lock")).unwrap();
+    fs::rename(&file, records.join(name).with_extension(file.extension().unwrap())).unwrap();
 }
 
 #[tokio::test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux: the samples have a path in /tmp")]
 async fn the_project_tables_versions_and_rounds_of_every_release_can_be_continued() {
     for (release, data) in unpacked("sources") {
         let data = data.path();
@@ -131,10 +159,13 @@ async fn the_project_tables_versions_and_rounds_of_every_release_can_be_continue
         let room = Room { relay: &relay, id: &notes.room };
         room.check(&release, data).await;
 
-        // A release names a record after the relay's address and the folder's path, which differ in each test.
-        let folder = fs::canonicalize(data.join(FOLDER)).unwrap();
-        let name = Hash::of(format!("http://{} {}", relay.address, text(&folder)).as_bytes()).to_string();
-        move_record(data, text(&folder), &name[..32]);
+        let _project = ProjectFolder::take();
+        let folder = Path::new(PROJECT);
+        copy_files(&data.join(FOLDER), folder);
+
+        // A release names a record after the folder's path and the relay's address, which differs in each test.
+        let name = Hash::of(format!("http://{} {PROJECT}", relay.address).as_bytes()).to_string();
+        move_record(data, &name[..32]);
         update_project(&relay, data).await;
         room.check(&release, data).await;
 
@@ -147,6 +178,11 @@ async fn the_project_tables_versions_and_rounds_of_every_release_can_be_continue
         assert_eq!(room.words_of("mood=cold").await, ["hail"], "{release}");
         room.visit(&notes.rounds[1], "Ana", Some("corrected")).await;
         assert_eq!(room.words_of("author=Ana & round=Week 2").await, ["corrected"], "{release}");
+
+        // The fields of a deleted file return from the trash with it.
+        fs::write(folder.join("cedar.txt"), "Dear Cedar").unwrap();
+        update_project(&relay, data).await;
+        assert_eq!(room.words_of("mark=C").await, ["cedar", "dear"], "{release}");
     }
 }
 
@@ -155,10 +191,7 @@ async fn the_backup_and_the_download_of_every_releases_project_are_restored_whol
     let program = wordraft_binary();
     for (release, data) in unpacked("sources") {
         let data = data.path();
-        let restored = tempfile::tempdir().unwrap();
-        testkit::wordraft(&["restore", text(&data.join(BACKUP)), "--data", text(restored.path())], b"")
-            .await
-            .output();
+        let restored = restored(&data.join(BACKUP)).await;
         let relay = start(&program, restored.path()).await;
         let room = Room { relay: &relay, id: &Notes::read(data).room };
         room.check(&release, data).await;
@@ -176,9 +209,11 @@ async fn a_store_is_made() {
     let data = home.path();
     let mut relay = start(&program, data).await;
 
+    let _project = ProjectFolder::take();
     let id = add_project(&relay, data).await;
     let room = Room { relay: &relay, id: &id };
     add_tables_and_versions(&room).await;
+    room.add("interview.txt", INTERVIEW, &[]).await;
     let rounds = add_rounds(&room).await;
     let questions = questions_about(&room).await;
 
@@ -186,17 +221,17 @@ async fn a_store_is_made() {
     ask(&relay.link(), &program, &["backup", text(&data.join(BACKUP))]).await;
     relay.process().stop().await;
 
-    move_record(data, FOLDER, "record");
+    copy_files(Path::new(PROJECT), &data.join(FOLDER));
+    move_record(data, "record");
     fs::write(data.join("notes.json"), serde_json::to_vec_pretty(&Notes { room: id, rounds }).unwrap())
         .unwrap();
-    fs::write(data.join("questions.json"), serde_json::to_vec_pretty(&questions).unwrap()).unwrap();
+    write_questions(data, &questions);
     archive::pack(data, &archive::new_store("sources"));
 }
 
 /// One file is edited, one renamed and one deleted, each with a typed field. Returns the room's id.
 async fn add_project(relay: &Machine, data: &Path) -> String {
-    let folder = data.join(FOLDER);
-    fs::create_dir(&folder).unwrap();
+    let folder = Path::new(PROJECT);
     fs::write(folder.join("ash.txt"), "Dear Ash, the ferry is late").unwrap();
     fs::write(folder.join("birch.md"), "# Spring\n\nBuds\n\n# Autumn\n\nLeaves โรงเรียนของเรา\n").unwrap();
     fs::write(folder.join("cedar.txt"), "Dear Cedar").unwrap();
@@ -206,6 +241,8 @@ async fn add_project(relay: &Machine, data: &Path) -> String {
     let listed: Value = serde_json::from_str(&listed).unwrap();
     let listed = listed["rooms"].as_array().unwrap().iter().find(|room| room["name"] == FOLDER).unwrap();
     let room = Room { relay, id: listed["room"].as_str().unwrap() };
+    // With the default of 30 days, the sample's trash would soon be erased when it is opened.
+    room.run(&["trash", "keep", &catalogue::TRASH_DAYS_MAX.to_string()]).await;
     for (name, field) in [("ash.txt", "mark=A"), ("birch.md", "mark=B"), ("cedar.txt", "mark=C")] {
         room.run(&["documents", "describe", name, "--field", field]).await;
     }
@@ -258,21 +295,16 @@ async fn add_rounds(room: &Room<'_>) -> Vec<Round> {
 }
 
 async fn questions_about(room: &Room<'_>) -> Vec<Question> {
-    let ask = async |command: &[&str]| Question::ask(&room.link(), &room.relay.program, command).await;
-    let mut questions = vec![ask(&["documents", "ls", "--json"]).await];
-    let listed: Value = serde_json::from_str(&questions[0].output).unwrap();
-    for document in listed["documents"].as_array().unwrap() {
-        questions.push(ask(&["documents", "get", document["id"].as_str().unwrap()]).await);
-    }
-
-    for command in [
+    let mut questions = Question::ask_for_texts(&room.link(), &room.relay.program).await;
+    let commands = [
         &["words", "--limit=1000", "--csv"][..],
         &["words", "--documents", "date<=2023-06", "--csv"],
         &["trend", "fog", "--by", "date:quarter", "--csv"],
         &["frequencies", "calm", "--documents", "stars>0", "--by", "stars", "--csv"],
         &["parts", "--parts=chapters", "--documents", "mark=B", "--csv"],
-    ] {
-        questions.push(ask(command).await);
-    }
+        &["documents", "get", "interview.txt", "--labels"],
+        &["trash", "ls", "--json"],
+    ];
+    questions.extend(Question::ask_all(&room.link(), &room.relay.program, &commands).await);
     questions
 }
