@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 /// Only the types of these fields are compared: they depend on the run or the machine, or are sentences for people. `a.b` is the
 /// field `b` in the field or command `a`.
-const VARYING: &str = "added_at added_by submitted_at submitted_by changed_by kv.by created_at used_at until seconds \
+const VARYING: &str = "added_at removed_at added_by submitted_at submitted_by changed_by kv.by created_at used_at until seconds \
     cursor link links listen http address digest machine index term rooms.room rooms.code rooms.deleted kept.awake \
     program.version program.to status.level backup.program backup.bytes backup.rooms restore.program restore.bytes restore.rooms \
     workers.name leader.name members.name members.bytes members.chunks last commit applied threads busy scrubbed results \
