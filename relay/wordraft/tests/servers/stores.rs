@@ -1,13 +1,15 @@
 //! What earlier releases stored opens whole: `tests/stores/servers` has a small cluster of each, made by its own commands, with questions and
 //! the answers that it gave, and from 4b76708 on with a backup. `tests/stores/relays` has linked relays, and invitations to their room.
 //! `tests/stores/rooms` has kept rooms, and `tests/stores/sources` a project with tables, versions and rounds of hand-ins.
-//! `tests/stores/tables` has row groups, and `tests/stores/migrate` clusters that have stopped at old levels.
+//! `tests/stores/tables` has row groups, `tests/stores/secrets` a revoked secret and a certificate authority, and
+//! `tests/stores/migrate` clusters that have stopped at old levels.
 //!
 //! `cargo xtask store COMMIT` makes the next one.
 
 mod migrate;
 mod relays;
 mod rooms;
+mod secrets;
 mod sources;
 mod tables;
 

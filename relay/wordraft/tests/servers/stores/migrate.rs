@@ -122,6 +122,17 @@ async fn a_capped_store_of_each_level_converts_once_the_cap_is_removed() {
 }
 
 #[tokio::test]
+async fn a_backup_of_each_level_is_restored_whole() {
+    let sample = sample("capped");
+    for level in OLD_LEVELS {
+        let data = sample.path().join(level.to_string());
+        let restored = restored(&data.join(BACKUP)).await;
+        let relay = start(restored.path());
+        check_room(&format!("level {level}"), &relay.link(), &data).await;
+    }
+}
+
+#[tokio::test]
 #[ignore = "it makes a store: cargo xtask store --old-levels"]
 async fn a_store_is_made_at_each_level() {
     let folder = tempfile::tempdir().unwrap();
@@ -131,6 +142,7 @@ async fn a_store_is_made_at_each_level() {
         let mut relay = start_at(level, &data).await;
         fill(&relay.link(), level).await;
         save_answers(&relay.link(), &data).await;
+        ask(&relay.link(), &relay.program, &["backup", text(&data.join(BACKUP))]).await;
         relay.process().stop().await;
     }
     save_sample("capped", folder.path());
