@@ -87,11 +87,8 @@ impl TestNode {
 
 fn launch(program: &Path, data: &TempDir, link: &str, name: &str, arguments: &[String]) -> Process {
     let mut command = Command::new(program);
-    command.args(["node", "--relay", link, "--name", name, "--data"]);
+    command.args(["node", "--voter", "--relay", link, "--name", name, "--data"]);
     command.arg(data.path()).args(arguments).env("NO_COLOR", "1");
-    if program == wordraft_binary() {
-        command.arg("--voter");
-    }
     // Each process stands for a machine of its own.
     command.env("WORDRAFT_MACHINE", data.path());
     Process::start(name, command)

@@ -1,6 +1,6 @@
 //! A cluster of five is upgraded, one member after the other and in any order, while keys are written and texts counted.
 //!
-//! `cargo xtask upgrade-test` builds the earlier release and runs this.
+//! `cargo xtask upgrade-test` builds the latest release and runs this.
 
 use crate::clients::Clients;
 use base::rng::Rng;

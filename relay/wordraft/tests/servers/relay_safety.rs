@@ -108,27 +108,103 @@ fn every_disk_is_replaced_in_turn_on_slow_links_under_writes_and_uploads() {
     });
 }
 
-/// `cargo xtask upgrade-test` sets `RELEASED`, the program that they start with.
+/// Returns the link to a new kept room.
+async fn create_room(link: &str, name: &str) -> String {
+    let created = run(link, &["rooms", "create", name, "--json"]).await.json();
+    link.replace("lobby", created["room"].as_str().unwrap())
+}
+
+/// A kept room with one text.
+struct SleepingRoom {
+    link: String,
+    text_id: String,
+    text: Text,
+}
+
+impl SleepingRoom {
+    async fn create(link: &str, number: u64) -> SleepingRoom {
+        let link = create_room(link, &format!("sleeping {number}")).await;
+        let text = Text::generate(10_000, number);
+        let text_id = add(&link, &text).await.expect("a stored text");
+        SleepingRoom { link, text_id, text }
+    }
+
+    /// Wakes the room through `machine`, and checks that it has its text and accepts a write.
+    async fn wake(&self, machine: &Machine) {
+        let (_, room) = self.link.split_once("/r/").expect("a link names a room");
+        let link = format!("http://{}/r/{room}", machine.address);
+
+        // A leader of the release raises an old room slowly, which can take longer than a command waits.
+        until("a write in a room that has slept", TIMEOUT, async || {
+            let written = run(&link, &["kv", "put", "awake", "yes"]).await;
+            if written.code == Some(0) { Ok(()) } else { Err(written.stderr) }
+        })
+        .await;
+        assert!(level_of(&link).await >= 7, "{link}");
+        assert_whole(&link, &self.text_id, &self.text).await;
+    }
+}
+
+async fn level_of(link: &str) -> u64 {
+    run(link, &["status", "--json"]).await.json()["level"].as_u64().expect("a number")
+}
+
+async fn see_rooms_asleep(machines: &[Machine]) {
+    for machine in machines {
+        until("sleeping rooms", TIMEOUT, async || {
+            let rooms = run(&machine.link(), &["rooms", "ls", "--json"]).await.json().to_string();
+            if rooms.contains("\"awake\":true") { Err(rooms) } else { Ok(()) }
+        })
+        .await;
+    }
+}
+
+/// Starts the relays that are to be upgraded, with a sleeping room for each step of the upgrade.
+///
+/// `cargo xtask upgrade-test` sets `RELEASED`, the program that they start with. Its rooms go to sleep at level 5, and the main
+/// room then moves on.
+async fn start_with_sleeping_rooms(machines: &mut [Machine]) -> Vec<SleepingRoom> {
+    let link = machine::link(&*machines);
+    let released = std::env::var_os("RELEASED").map(PathBuf::from);
+    let arguments = ["--room-idle=1", "--join", &link];
+    let cap: &[&str] = if released.is_some() { &["--level-max=5"] } else { &[] };
+    for machine in &mut *machines {
+        machine.program = released.clone().unwrap_or_else(wordraft_binary);
+        machine.start(&[&arguments, cap].concat());
+    }
+    leader(machines).await;
+
+    let mut rooms = Vec::new();
+    for number in 0..machines.len() as u64 {
+        let room = SleepingRoom::create(&link, number).await;
+        assert!(released.is_none() || level_of(&room.link).await == 5);
+        rooms.push(room);
+    }
+    see_rooms_asleep(machines).await;
+
+    if released.is_some() {
+        for machine in &mut *machines {
+            machine.process().kill();
+        }
+        for machine in &mut *machines {
+            machine.start(&arguments);
+        }
+        leader(machines).await;
+        machines[0].cluster().see("level 7", |view| view["level"] == 7).await;
+    }
+    rooms
+}
+
 #[tokio::test]
 #[ignore = "follows the manual with real processes: cargo xtask test operations"]
 async fn three_relays_are_upgraded_one_by_one_under_writes_and_uploads() {
     let mut machines = [(); 3].map(|()| Machine::local());
-    let (link, is_done) = (machine::link(&machines), AtomicBool::new(false));
-    for machine in &mut machines {
-        machine.program = std::env::var_os("RELEASED").map_or_else(wordraft_binary, PathBuf::from);
-        machine.start(&["--room-idle=1", "--join", &link]);
-    }
-    leader(&machines).await;
-    let create = async |name| {
-        let created = run(&link, &["rooms", "create", name, "--json"]).await.json();
-        link.replace("lobby", created["room"].as_str().unwrap())
-    };
-    let busy = create("busy").await;
-    let sleeping = create("sleeping").await;
-    let deleted = create("deleted").await;
-    let essay = Text::generate(10_000, 1);
-    let essay_id = add(&sleeping, &essay).await.expect("a stored text");
+    let link = machine::link(&machines);
+    let sleeping = start_with_sleeping_rooms(&mut machines).await;
+    let busy = create_room(&link, "busy").await;
+    let deleted = create_room(&link, "deleted").await;
 
+    let is_done = AtomicBool::new(false);
     let operator = async {
         for (at, machine) in machines.iter_mut().enumerate() {
             machine.cluster().put("upgrading", &at.to_string()).await;
@@ -137,6 +213,7 @@ async fn three_relays_are_upgraded_one_by_one_under_writes_and_uploads() {
             machine.restart();
             until_ready(machine).await;
             machine.cluster().see("all voters", |view| view["quorum"]["online"] == 3).await;
+            sleeping[at].wake(machine).await;
             if at == 0 {
                 run(&machine.link(), &["rooms", "rm", "deleted", "--yes"]).await.output();
             }
@@ -152,7 +229,9 @@ async fn three_relays_are_upgraded_one_by_one_under_writes_and_uploads() {
     for (link, (keys, texts)) in [(&link, in_main), (&busy, in_busy)] {
         assert_kept(link, &keys, &texts).await;
     }
-    assert_whole(&sleeping, &essay_id, &essay).await;
+    for room in &sleeping {
+        room.wake(&machines[0]).await;
+    }
     assert!(run(&deleted, &["documents", "ls"]).await.stderr.contains(base::ROOM_DELETED));
 }
 

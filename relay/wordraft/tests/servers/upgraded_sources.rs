@@ -1,6 +1,5 @@
-//! Three relays reach the catalogue's level one after the other, while texts are replaced, tables imported and essays handed in.
+//! Three relays are upgraded one after the other, while texts are replaced, tables imported and essays handed in.
 
-use node::program::Level;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::cell::Cell;
@@ -34,7 +33,7 @@ async fn three_relays_are_upgraded_during_imports_and_hand_ins() {
     let link = machine::link(&machines);
     for machine in &mut machines {
         machine.program = released.clone().unwrap_or_else(wordraft_binary);
-        machine.start(&["--join", &link]);
+        machine.join(&link);
     }
     machine::leader(&machines).await;
 
@@ -80,7 +79,7 @@ async fn three_relays_are_upgraded_during_imports_and_hand_ins() {
             machine.join(&link);
             machine.cluster().see("three voters online", |view| view["quorum"]["online"] == 3).await;
         }
-        machines[0].cluster().see("the new level", |view| view["level"] == Level::NEWEST.get()).await;
+        machines[0].cluster().see_final_level().await;
         see_more_work().await;
         is_done.set(true);
     };
