@@ -59,7 +59,7 @@ pub async fn show(access: Access, Query(Paging { cursor }): Query<Paging>) -> Ap
     request_body = ProjectChange,
     responses(
         (status = 200, body = ProjectChanged),
-        (status = 409, description = "`conflict`: the room follows another folder, a text is being counted, or a member's program is too old"),
+        (status = 409, description = "`conflict`: the room follows another folder, or a text is being counted"),
     ),
 )]
 pub async fn change(

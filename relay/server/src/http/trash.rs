@@ -66,7 +66,7 @@ pub async fn list(access: Access, Query(Paging { cursor }): Query<Paging>) -> Ap
     request_body = TrashChange,
     responses(
         (status = 200, body = TrashChanged),
-        (status = 409, description = "`conflict`: a member's program is too old, or the limit on documents is reached"),
+        (status = 409, description = "`conflict`: the limit on documents is reached"),
     ),
 )]
 pub async fn change(

@@ -324,7 +324,7 @@ fn a_decision_that_a_lone_relay_makes_during_its_first_link_reaches_the_other() 
 #[test]
 fn a_relay_that_is_cut_off_stops_a_cluster_without_a_disk_and_takes_it_back() {
     let mut scene = three();
-    scene.enter('A', fresh(1)).founded('A').cut(0, 1).skip().cut(0, 2).expect(&["A cut: Deserted"]);
+    scene.enter('A', fresh(1)).stores_data('A').cut(0, 1).skip().cut(0, 2).expect(&["A cut: Deserted"]);
     scene.enter('A', member(1)).expect(&["A refused: Deserted"]);
     scene
         .link(0, 1)
@@ -349,7 +349,7 @@ fn half_of_four_relays_may_not_remove_the_others() {
 #[test]
 fn a_cluster_in_memory_outlives_its_relay_and_a_free_room_leaves_no_record() {
     let mut scene = three();
-    scene.enter('A', fresh(1)).founded('A').kill(0).wait(Duration::from_secs(60)).skip();
+    scene.enter('A', fresh(1)).stores_data('A').kill(0).wait(Duration::from_secs(60)).skip();
     scene.at(1).enter('B', fresh(2)).expect(&["B refused: Deserted"]);
     scene.enter('A', member(1)).expect(&["A < welcome, member of 1, present []"]);
     scene.restart(0).link(0, 1).link(0, 2).leave('A').wait(RETURN_MAX);

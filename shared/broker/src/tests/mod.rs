@@ -18,7 +18,7 @@ fn the_first_in_a_room_founds_it_and_others_wait_for_its_disk() {
     let mut scene = Scene::new();
     scene.enter('a', fresh(1)).expect(&["a < welcome, founder of 1, present []"]);
     scene.enter('b', fresh(2)).expect(&["b refused: Founding"]);
-    scene.founded('a').expect(&["record 1", "a < it is recorded"]);
+    scene.founded('a').expect(&["a < it is recorded"]);
     scene.founded('a').expect(&[]);
     scene.enter('b', fresh(2)).expect(&["a < b joined", "b < welcome, member of 1, present [a]"]);
 }
@@ -28,10 +28,8 @@ fn a_founder_that_leaves_too_early_leaves_an_unfounded_room() {
     let mut scene = Scene::new();
     scene.enter('a', fresh(1)).leave('a').expect(&["a < welcome, founder of 1, present []"]);
     scene.enter('b', fresh(2)).expect(&["b < welcome, founder of 2, present []"]);
-    scene.founded('b').expect(&["record 2", "b < it is recorded"]);
-    scene.enter('a', member(1));
-    scene
-        .expect(&[&format!("a refused: {:?}", Refusal::OtherCluster { node: cluster(1), room: cluster(2) })]);
+    scene.stores_data('b').expect(&["b < it is recorded", "record 2", "b < Reserved"]);
+    scene.enter('a', member(1)).expect(&["a < welcome, follows b into 2, present [b]", "b < a joined"]);
 }
 
 #[test]
@@ -52,7 +50,7 @@ fn a_recorded_room_keeps_its_cluster_when_everybody_has_left() {
 fn a_cluster_without_a_disk_ends_with_its_last_member() {
     let mut scene = Scene::new();
     scene.enter('g', fresh(1)).expect(&["g refused: Founding"]);
-    scene.enter('A', fresh(2)).founded('A').enter('g', fresh(1)).log.clear();
+    scene.enter('A', fresh(2)).stores_data('A').enter('g', fresh(1)).log.clear();
     scene.leave('A').expect(&["g < A left", "g cut: Founding"]);
     assert!(scene.brokers[0].rooms.is_empty() && scene.brokers[0].connections.is_empty());
     scene.enter('B', fresh(3)).expect(&["B < welcome, founder of 3, present []"]);
@@ -61,7 +59,7 @@ fn a_cluster_without_a_disk_ends_with_its_last_member() {
 #[test]
 fn a_cluster_without_a_disk_waits_for_members_that_sleep() {
     let mut scene = Scene::new();
-    scene.enter('A', fresh(1)).founded('A').log.clear();
+    scene.enter('A', fresh(1)).stores_data('A').log.clear();
     scene.time_out('A').enter('B', fresh(2)).expect(&["B refused: Deserted"]);
     scene.enter('A', member(1)).expect(&["A < welcome, member of 1, present []"]);
     scene.time_out('A').wait(SLEEP_MAX);
@@ -71,7 +69,7 @@ fn a_cluster_without_a_disk_waits_for_members_that_sleep() {
 #[test]
 fn a_cluster_without_a_disk_outlives_its_relay() {
     let mut scene = Scene::new();
-    scene.enter('A', fresh(1)).founded('A').brokers[0].shut_down();
+    scene.enter('A', fresh(1)).stores_data('A').brokers[0].shut_down();
     let records = scene.leave('A').brokers[0].ledger.unsaved().clone();
     let again = || Scene::with(records.clone());
 
@@ -89,7 +87,7 @@ fn a_cluster_without_a_disk_outlives_its_relay() {
 #[test]
 fn a_voter_with_a_disk_has_the_room_remembered() {
     let mut scene = Scene::new();
-    scene.enter('A', fresh(1)).founded('A').skip();
+    scene.enter('A', fresh(1)).stores_data('A').skip();
     scene.enter('b', fresh(2)).expect(&["A < b joined", "b < welcome, member of 1, present [A]"]);
     scene.profile('b', Profile { votes: true, ..profile('b') }).expect(&["record 1", "A < b is b and shown"]);
     scene.leave('A').leave('b').enter('C', fresh(3)).log.clear();
@@ -128,7 +126,7 @@ fn a_successor_takes_the_room_once_the_majority_of_before_is_gone() {
 #[test]
 fn members_that_a_leader_keeps_out_are_cut_and_refused() {
     let mut scene = Scene::new();
-    scene.enter('a', fresh(1)).founded('a').enter('b', member(1));
+    scene.enter('a', fresh(1)).stores_data('a').enter('b', member(1));
     let pupil = Profile { permission: Permission::Contribute, ..profile('c') };
     scene.enter_as('c', member(1), pupil).skip();
     let block = |blocked: &str| ClientFrame::Block(blocked.chars().map(node).collect());

@@ -176,6 +176,12 @@ impl Scene {
         self.say(who, ClientFrame::Founded)
     }
 
+    /// The founder saves its cluster, leads it, and reserves the room for its first write.
+    pub fn stores_data(&mut self, who: char) -> &mut Scene {
+        let leader = Profile { votes: true, voters: [node(who)].into(), ..profile(who) };
+        self.founded(who).profile(who, leader).say(who, ClientFrame::Reserve)
+    }
+
     pub fn profile(&mut self, who: char, profile: Profile) -> &mut Scene {
         self.say(who, ClientFrame::Profile(profile))
     }

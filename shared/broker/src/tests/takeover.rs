@@ -20,7 +20,12 @@ impl Scene {
 #[test]
 fn a_survivor_of_a_diskless_cluster_may_take_over() {
     let mut scene = Scene::new();
-    scene.enter('A', fresh(1)).founded('A').enter('B', fresh(2)).enter('C', fresh(3)).enter('D', fresh(4));
+    scene
+        .enter('A', fresh(1))
+        .stores_data('A')
+        .enter('B', fresh(2))
+        .enter('C', fresh(3))
+        .enter('D', fresh(4));
     scene.leave('A').skip().ask(1, "ABC", &[('C', 5)]).expect(&[]);
     // The timeout of an earlier suspension must not end this one.
     scene.time_out('B').wait(SLEEP_MAX / 2).enter('B', member(1)).time_out('B').wait(SLEEP_MAX / 2).skip();
@@ -32,11 +37,7 @@ fn a_survivor_of_a_diskless_cluster_may_take_over() {
         .expect(&[&format!("C < {offered}"), &format!("D < {offered}")]);
     // A member that was disconnected at that moment missed the announcement, even if it is the founder.
     scene.leave('C').enter('C', member(1)).leave('D').log.clear();
-    scene.enter('D', member(1)).expect(&[
-        "C < D joined",
-        "D < welcome, member of 1, present [C]",
-        &format!("D < {offered}"),
-    ]);
+    scene.enter('D', member(1)).expect(&["C < D joined", "D < welcome, follows C into 67, present [C]"]);
     scene.leave('D').enter('D', member(b'C')).expect(&[
         "C < D left",
         "C < D joined",
@@ -50,7 +51,14 @@ fn a_survivor_of_a_diskless_cluster_may_take_over() {
 #[test]
 fn no_takeover_while_a_voter_has_a_leader() {
     let mut scene = Scene::new();
-    scene.enter('A', fresh(1)).founded('A').enter('B', fresh(2)).enter('C', fresh(3)).leave('A').log.clear();
+    scene
+        .enter('A', fresh(1))
+        .stores_data('A')
+        .enter('B', fresh(2))
+        .enter('C', fresh(3))
+        .leave('A')
+        .log
+        .clear();
     for (votes, owner) in [(true, cluster(1)), (false, cluster(b'B'))] {
         scene.profile('C', Profile { votes, ..profile('C') }).ask(1, "A", &[('B', 5)]);
         assert_eq!(scene.brokers[0].cluster_of(&RoomName::default()), Some(owner));

@@ -91,6 +91,7 @@ async fn a_room_that_no_disk_has_is_remembered_until_its_last_member_leaves() {
     let relay = hub();
     let founder = relay.attach(&room, tab(1, Claim::Fresh { proposed: cluster })).unwrap();
     founder.handle(ClientFrame::Founded).unwrap();
+    founder.handle(ClientFrame::Reserve).unwrap();
     relay.shut_down();
     drop(founder);
     assert_eq!(remembered(), 1);
@@ -113,7 +114,8 @@ async fn a_failed_save_is_retried_at_the_next_admission() {
     std::fs::create_dir(&obstacle).unwrap();
     let (room, cluster) = (RoomName::default(), ClusterId::from_bytes([7; 10]));
     let founder = relay.attach(&room, tab(1, Claim::Fresh { proposed: cluster })).unwrap();
-    assert_eq!(founder.handle(ClientFrame::Founded), Err(Refusal::NotRecorded));
+    founder.handle(ClientFrame::Founded).unwrap();
+    assert_eq!(founder.handle(ClientFrame::Reserve), Err(Refusal::NotRecorded));
     std::fs::remove_dir(&obstacle).unwrap();
     let _second = relay.attach(&room, tab(2, Claim::Member(cluster))).unwrap();
     assert_eq!(in_memory(directory.path()), 1);
@@ -128,10 +130,15 @@ async fn no_member_is_welcomed_before_the_owner_is_saved() {
     let fresh = Claim::Fresh { proposed: cluster };
     let founder = hub.attach(&room, admitted(1, fresh)).unwrap();
     let Ok(RelayFrame::Welcome(_)) = founder.next().await else { panic!("a founder is welcome") };
+    founder.handle(ClientFrame::Founded).unwrap();
+    assert_eq!(founder.next().await, Ok(RelayFrame::Founded));
+    founder
+        .handle(ClientFrame::Profile(Profile { votes: true, ..Profile::new("Ash", Kind::Server) }))
+        .unwrap();
 
     let path = directory.path().to_owned();
     directory.close().unwrap();
-    assert_eq!(founder.handle(ClientFrame::Founded), Err(Refusal::NotRecorded));
+    assert_eq!(founder.handle(ClientFrame::Reserve), Err(Refusal::NotRecorded));
     assert!(founder.is_silent());
     drop(founder);
     let member = Claim::Member(cluster);
