@@ -31,8 +31,6 @@ pub enum FromCounter {
         ticket: Ticket,
         result: Result<TaskOutput, ComputeError>,
     },
-    /// Never sent. It keeps the number of `Crashed` for a tab of 0.4.0, which loads this worker after its relay was upgraded.
-    Reserved,
     Crashed {
         message: String,
     },

@@ -142,7 +142,6 @@ impl Pool {
                     blocks.add(Work::Computed { ticket, result });
                 }
                 Ok((FromCounter::Crashed { message }, _)) => self.lose(id, &message, blocks),
-                Ok((FromCounter::Reserved, _)) => {}
                 Ok((FromCounter::Output { .. }, _)) => {
                     self.lose(id, "an output came without its bytes", blocks)
                 }

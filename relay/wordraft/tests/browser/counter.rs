@@ -33,7 +33,6 @@ enum ToCounter {
 enum FromCounter {
     Output { _ticket: Ticket, _name: BlockName },
     Done { _ticket: Ticket, result: Result<TaskOutput, ComputeError> },
-    Reserved,
     Crashed { message: String },
 }
 
