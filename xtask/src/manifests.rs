@@ -53,5 +53,14 @@ fn every_unit_test_and_example_is_run() {
         let skips_examples = library.is_some_and(|library| library["doctest"] == false);
         let has_examples = sources.iter().any(|source| has_examples(source));
         assert!(!(has_examples && skips_examples), "{name} has examples, and `doctest = false`");
+
+        let manifest = Path::new(package["manifest_path"].as_str().unwrap());
+        let readme = std::fs::read_to_string(manifest.with_file_name("README.md")).unwrap_or_default();
+        let runs_readme =
+            sources.iter().any(|source| source.contains(r#"doc = include_str!("../README.md")"#));
+        assert!(
+            !readme.contains("```rust") || runs_readme,
+            "the examples in the README of {name} are not run"
+        );
     }
 }

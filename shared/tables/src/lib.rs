@@ -19,6 +19,10 @@ use std::borrow::Cow;
 use std::io;
 use words::{CountReport, ReportWord};
 
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;
+
 /// An export file format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Format {
