@@ -79,10 +79,6 @@ fn build_program(workspace: &Workspace) -> anyhow::Result<()> {
     note("the page is compiled alongside it");
     let mut build = workspace.native(&["build", AS_FOR_TESTS, "--bin", "wordraft", "--bin", "page"]);
     check(&mut build).context("the program could not be built")?;
-    // The READMEs of earlier releases name this path, so scripts may use it. Those releases had no xtask for Windows.
-    if cfg!(unix) {
-        os::link_file(workspace.program(), workspace.emptied("quick")?.join("wordraft"))?;
-    }
     step.done();
     Ok(())
 }
