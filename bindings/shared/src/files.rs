@@ -166,8 +166,8 @@ impl Call {
         let target = ("a".to_owned(), a.count().map_err(file_error)?.table);
         let mut compared = ask.compare(target, ("b".to_owned(), reference), None).map_err(file_error)?;
 
-        let mut readings = local::internal::take_readings(a);
-        readings.merge(b.map(local::internal::take_readings).unwrap_or_default());
+        let mut readings = a.take_readings();
+        readings.merge(b.map(local::Files::take_readings).unwrap_or_default());
         compared.warn(Vec::from_iter(readings.warning()));
         Ok(Table::of_answer("compare", &compared))
     }

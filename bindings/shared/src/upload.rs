@@ -6,7 +6,7 @@ use crate::{Error, Table, file_error};
 use api::client::{Details, Transport, Upload, read_piece};
 use api::{AddedDocument, AddedFile, DocumentView, Replace, code};
 use futures_util::{StreamExt as _, stream};
-use local::{Input, document_names, internal};
+use local::{Input, document_names};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -29,11 +29,11 @@ impl<T: Transport> Room<'_, T> {
         for (input, name) in inputs.iter().zip(document_names(&inputs)) {
             let details = Details {
                 replace: replace.then_some(Replace::Name),
-                source: internal::source_of(input),
+                source: input.source_id(),
                 bytes: input.size(),
                 fields: BTreeMap::new(),
-                path_fields: internal::fields_of(input, &name, pattern.as_ref()),
-                name_fields: pattern.as_ref().map(internal::written),
+                path_fields: input.path_fields(&name, pattern.as_ref()),
+                name_fields: pattern.as_ref().map(ToString::to_string),
             };
             let stored = match self.upload(input, &name, &details).await {
                 Err(error) if error.is(code::UNREADABLE_FILE) => {

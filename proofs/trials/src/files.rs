@@ -2,8 +2,7 @@
 
 use base::limits;
 use std::io::{self, Cursor, Write as _};
-use texts::internal::Labels;
-use texts::{Extraction, Genre, Kind, Metadata, Options, Refusal, Remark, TextColumn, TextSink};
+use texts::{Extraction, Genre, Kind, Labels, Metadata, Options, Refusal, Remark, TextColumn, TextSink};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 

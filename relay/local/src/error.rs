@@ -102,12 +102,12 @@ pub enum Note {
         /// The text.
         name: String,
         /// The warning.
-        note: texts::Note,
+        note: texts::Remark,
     },
     /// A path does not match [`Settings::fields`](crate::Settings::fields).
     #[error("{0}: its name does not match the pattern of fields")]
     NoFields(String),
-    /// Any other warning, as a sentence: that the parts of saved web pages were skipped, for example, or a [`texts::Remark`].
+    /// Any other warning, as a sentence: that the parts of saved web pages were skipped, for example.
     #[error("{0}")]
-    PageParts(String),
+    Other(String),
 }

@@ -8,7 +8,7 @@ use crate::{Error, HAS_THREADS, Input};
 use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::mpsc;
-use texts::{Event, Extraction, Kind, Metadata, ReadEvent, Refusal, Remark, Task, Workers};
+use texts::{Extraction, Kind, Metadata, ReadEvent, Refusal, Remark, Task, Workers};
 
 /// Starting a thread takes longer than reading an input of this size.
 const AT_ONCE_BYTES_MAX: u64 = 256 << 10;
@@ -18,7 +18,7 @@ const BATCH_BYTES: usize = 64 << 10;
 const EVENT_BYTES: usize = 64;
 
 enum Message {
-    Events(Vec<Event>),
+    Events(Vec<ReadEvent>),
     Task(Task),
 }
 
@@ -26,7 +26,7 @@ enum Message {
 #[derive(Default)]
 pub struct Events {
     messages: Option<mpsc::Receiver<Message>>,
-    ready: VecDeque<Event>,
+    ready: VecDeque<ReadEvent>,
     /// Those of the current text.
     remarks: Vec<Remark>,
     kind: Option<Kind>,
@@ -35,15 +35,15 @@ pub struct Events {
 /// What the reader says about a text.
 #[derive(Default)]
 pub struct About {
+    /// Its notes include the remarks that were made while the text was read.
     pub metadata: Metadata,
-    pub remarks: Vec<Remark>,
     pub kind: Option<Kind>,
 }
 
 impl About {
     /// `None` for subtitles, which have no labels to count in any case.
     pub fn is_transcript(&self) -> Option<bool> {
-        let has_labels = self.remarks.iter().any(|remark| remark.labels().is_some());
+        let has_labels = self.metadata.notes.iter().any(|remark| remark.labels().is_some());
         Some(has_labels).filter(|_| has_labels || self.kind != Some(Kind::Subtitles))
     }
 }
@@ -71,7 +71,7 @@ impl Events {
     ) -> Result<Events, Error> {
         let (name, source, mut events) = (input.name().to_owned(), input.source(size)?, Events::default());
         if !HAS_THREADS || size.is_some_and(|bytes| bytes <= AT_ONCE_BYTES_MAX) {
-            extraction.read_with(&name, source, Workers::NONE, &mut |event| {
+            extraction.read_source(&name, source, Workers::NONE, &mut |event| {
                 events.ready.push_back(event);
                 true
             });
@@ -82,8 +82,7 @@ impl Events {
             let spawn = |task| drop(sender.send(Message::Task(task)));
             let (mut batch, mut bytes) = (Vec::new(), 0);
             let mut send = |event| {
-                bytes += EVENT_BYTES
-                    + if let Event::Read(ReadEvent::Text(piece)) = &event { piece.len() } else { 0 };
+                bytes += EVENT_BYTES + if let ReadEvent::Text(piece) = &event { piece.len() } else { 0 };
                 batch.push(event);
                 if bytes < BATCH_BYTES {
                     return true;
@@ -91,15 +90,15 @@ impl Events {
                 bytes = 0;
                 sender.send(Message::Events(std::mem::take(&mut batch))).is_ok()
             };
-            extraction.read_with(
+            extraction.read_source(
                 &name,
                 source,
                 Workers { threads, spawn: &spawn },
                 &mut |event| match event {
                     // Long pieces are cut, so that the queue's length bounds its memory.
-                    Event::Read(ReadEvent::Text(text)) => text
-                        .chunks(PIECE_BYTES_MAX)
-                        .all(|piece| send(Event::Read(ReadEvent::Text(text.slice_ref(piece))))),
+                    ReadEvent::Text(text) => {
+                        text.chunks(PIECE_BYTES_MAX).all(|piece| send(ReadEvent::Text(text.slice_ref(piece))))
+                    }
                     event => send(event),
                 },
             );
@@ -111,21 +110,20 @@ impl Events {
     /// Whether the input has been read, and has a single text at most.
     pub fn is_simple(&self) -> bool {
         self.messages.is_none()
-            && self.ready.iter().filter(|it| matches!(it, Event::Read(ReadEvent::Begin { .. }))).count() < 2
+            && self.ready.iter().filter(|it| matches!(it, ReadEvent::Begin { .. })).count() < 2
     }
 
     fn receive(&mut self) -> Option<Result<ReadEvent, Task>> {
         loop {
             match self.ready.pop_front() {
-                Some(Event::Read(event)) => {
+                Some(ReadEvent::Remark(remark)) => self.remarks.push(remark),
+                Some(event) => {
                     if let ReadEvent::Begin { kind, .. } = event {
                         self.kind = Some(kind);
                         self.remarks.clear();
                     }
                     return Some(Ok(event));
                 }
-                Some(Event::Remark(remark)) => self.remarks.push(remark),
-                Some(_) => {}
                 None => match self.messages.as_ref()?.recv().ok()? {
                     Message::Events(events) => self.ready = events.into(),
                     Message::Task(task) => return Some(Err(task)),
@@ -148,14 +146,15 @@ impl Events {
         Next::End(match self.receive() {
             Some(Err(task)) => return Next::Task(task),
             Some(Ok(ReadEvent::Text(piece))) => return Next::Piece(piece),
-            Some(Ok(ReadEvent::End(about))) => End::Whole(About {
-                metadata: about,
-                remarks: std::mem::take(&mut self.remarks),
-                kind: self.kind,
-            }),
+            Some(Ok(ReadEvent::End(mut metadata))) => {
+                metadata.notes.append(&mut self.remarks);
+                End::Whole(About { metadata, kind: self.kind })
+            }
             Some(Ok(ReadEvent::Refused { name, why })) => End::Refused(name, why),
             Some(Ok(ReadEvent::Failed(why))) => End::Failed(why),
-            Some(Ok(ReadEvent::Begin { .. })) | None => End::Failed(out_of_order()),
+            Some(Ok(ReadEvent::Begin { .. } | ReadEvent::Rows(_) | ReadEvent::Remark(_))) | None => {
+                End::Failed(out_of_order())
+            }
         })
     }
 }

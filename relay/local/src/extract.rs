@@ -42,7 +42,7 @@ struct InputResults<T> {
 }
 
 impl<T> InputResults<T> {
-    fn one(input: &Input, made: T, notes: Vec<texts::Note>) -> InputResults<T> {
+    fn one(input: &Input, made: T, notes: Vec<texts::Remark>) -> InputResults<T> {
         let about = About { metadata: Metadata { notes, ..Metadata::default() }, ..About::default() };
         InputResults { made: vec![(input.name().to_owned(), about, made)], refused: Vec::new() }
     }
@@ -195,7 +195,7 @@ impl Files {
         &self,
         input: &Input,
         path: &str,
-        About { metadata: about, remarks, .. }: About,
+        About { metadata: about, .. }: About,
     ) -> Fields {
         // The first row carries the warnings about its table.
         let mut file = path;
@@ -210,7 +210,6 @@ impl Files {
             guess.map(|found| Note::GuessedEncoding { name: name(), encoding: found.encoding.name() }),
         );
         notes.extend(about.notes.into_iter().map(|note| Note::Reader { name: name(), note }));
-        notes.extend(remarks.iter().map(|remark| Note::PageParts(format!("{file}: {remark}"))));
 
         let named = self.settings.fields.as_ref().map(|pattern| pattern.fields(path));
         if named == Some(None) {
@@ -331,7 +330,9 @@ fn next_text<M>(
         Some(ReadEvent::Refused { name, why }) => return refused(&name, why),
         Some(ReadEvent::Failed(Refusal::Io(error))) => return Err(Error::input(input.name(), &error)),
         Some(ReadEvent::Failed(why)) => return refused(input.name(), why),
-        Some(ReadEvent::Text(_) | ReadEvent::End(_)) => return refused(input.name(), out_of_order()),
+        Some(ReadEvent::Text(_) | ReadEvent::Rows(_) | ReadEvent::Remark(_) | ReadEvent::End(_)) => {
+            return refused(input.name(), out_of_order());
+        }
     };
     let (mut head, mut end) = (Vec::new(), None);
     while end.is_none() && head.len() <= SHORT_BYTES {

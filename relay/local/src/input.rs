@@ -1,12 +1,12 @@
 //! One source of bytes: a file, the standard input, memory, or the caller's own reader.
 
-use crate::{Error, Fields};
+use crate::{Error, Fields, NamePattern};
+use base::ids::Hash;
 use bytes::Bytes;
 use std::ffi::OsStr;
 use std::fmt;
 use std::fs::{File, Metadata};
 use std::io::{self, Read};
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use texts::{Frame, ReadAt, Share};
@@ -60,10 +60,6 @@ impl PartialEq for Reader {
 }
 
 impl Eq for Reader {}
-
-// The released `Input` has these. A panic in the caller's reader leaves nothing of ours half changed.
-impl UnwindSafe for Reader {}
-impl RefUnwindSafe for Reader {}
 
 impl Input {
     fn new(source: Source, path: Option<PathBuf>, name: String) -> Input {
@@ -205,6 +201,21 @@ impl Input {
     pub fn partition_fields(&self, document: &str) -> Fields {
         let own = self.path.iter().flat_map(|_| texts::partition_fields(&self.name));
         own.chain(texts::partition_fields(document)).collect()
+    }
+
+    /// The fields in the path of one of its documents: those of `key=value` folders, and those that `pattern` finds.
+    pub fn path_fields(&self, document: &str, pattern: Option<&NamePattern>) -> Fields {
+        let mut fields = self.partition_fields(document);
+        fields.extend(pattern.and_then(|pattern| pattern.fields(self.path_of(document))).unwrap_or_default());
+        fields
+    }
+
+    /// Identifies a file on disk without revealing its path.
+    pub fn source_id(&self) -> Option<String> {
+        let path = self.on_disk().filter(|path| path.is_file())?;
+        // Some network drives have no canonical paths.
+        let path = path.canonicalize().or_else(|_| std::path::absolute(path)).ok()?;
+        Some(Hash::of(path.as_os_str().as_encoded_bytes()).to_string())
     }
 
     /// The name of the folder that it is in.

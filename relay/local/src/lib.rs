@@ -11,7 +11,6 @@ mod events;
 mod extract;
 mod grouped;
 mod input;
-pub mod internal;
 mod list;
 mod name_fields;
 mod ngrams;
@@ -141,17 +140,23 @@ impl Files {
     pub fn take_notes(&self) -> Vec<Note> {
         // A question may read the files twice.
         let (mut notes, mut seen) = (std::mem::take(&mut *self.notes.lock()), BTreeSet::new());
-        notes.extend(self.take_warnings().into_iter().map(Note::PageParts));
+        notes.extend(self.take_warnings().into_iter().map(Note::Other));
         notes.retain(|note| seen.insert(note.to_string()));
         notes
     }
 
-    fn take_warnings(&self) -> Vec<String> {
+    /// Removes and returns the warnings that belong to a count, which would otherwise be among the notes.
+    pub fn take_warnings(&self) -> Vec<String> {
         let mut warnings = std::mem::take(&mut *self.warnings.lock());
         let mut seen = BTreeSet::new();
         warnings.retain(|warning| seen.insert(warning.clone()));
-        warnings.extend(std::mem::take(&mut *self.readings.lock()).warning());
+        warnings.extend(self.take_readings().warning());
         warnings
+    }
+
+    /// Removes and returns how the texts were read, so that one warning can cover both sides of a comparison.
+    pub fn take_readings(&self) -> Readings {
+        std::mem::take(&mut self.readings.lock())
     }
 
     /// Removes and returns the files that the last call could not read, and left out.

@@ -1,6 +1,7 @@
 //! Takes the fields of a text from the names of its file and folders.
 
 use crate::Fields;
+use std::fmt;
 use std::str::FromStr;
 
 /// The field that is found by its form, wherever the other parts end.
@@ -13,7 +14,7 @@ const SEPARATORS: [&[&str]; 5] =
 
 /// Names the parts of file names: `author year` for `Birch 1901.txt`, or `genre/author *` to use the folder and skip a part.
 #[derive(Clone, Debug)]
-pub struct NamePattern(pub(crate) Vec<Vec<String>>);
+pub struct NamePattern(Vec<Vec<String>>);
 
 impl FromStr for NamePattern {
     type Err = String;
@@ -28,6 +29,14 @@ impl FromStr for NamePattern {
             return Err("name the parts of the file names, such as 'author year'".to_owned());
         }
         Ok(pattern)
+    }
+}
+
+/// Writes it in a form that can be parsed again.
+impl fmt::Display for NamePattern {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let levels: Vec<String> = self.0.iter().map(|names| names.join(" ")).collect();
+        f.write_str(&levels.join("/"))
     }
 }
 

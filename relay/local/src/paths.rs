@@ -79,7 +79,7 @@ pub fn expand(paths: Vec<PathBuf>, system: &impl FileSystem) -> Result<(Vec<Path
                 let mut named: Vec<_> = all.into_iter().map(|file| (decoded(&file), file)).collect();
                 let skipped =
                     remove_clutter(&mut named, |(name, _)| name, &mut |name| system.read(Path::new(name)));
-                notes.extend(skipped.into_iter().map(Note::PageParts));
+                notes.extend(skipped.into_iter().map(Note::Other));
                 named.into_iter().map(|(_, file)| file).collect()
             }
             (None, _) if is_url(&path) => {

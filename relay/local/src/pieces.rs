@@ -10,8 +10,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use texts::Note;
-use texts::{HEAD_BYTES, ReadAt as _, WINDOW_BYTES, notes_if_plain};
+use texts::{HEAD_BYTES, ReadAt as _, Remark, WINDOW_BYTES, notes_if_plain};
 
 /// A longer piece of an extracted text is shared between threads.
 pub const PIECE_BYTES_MAX: usize = 4 * READ_BYTES;
@@ -99,7 +98,7 @@ const DECIDING_PIECES: u64 = (WINDOW_BYTES / READ_BYTES) as u64;
 
 impl Pieces {
     /// Opens a file that looks like plain UTF-8. Confirm with [`Pieces::were_utf_8`] after reading it.
-    pub fn of_utf_8(input: &Input, size: Option<u64>) -> Result<Option<(Pieces, Vec<Note>)>, Error> {
+    pub fn of_utf_8(input: &Input, size: Option<u64>) -> Result<Option<(Pieces, Vec<Remark>)>, Error> {
         if let Some(bytes) = size
             && let Some(mut file) = input.open_file()?
         {

@@ -9,7 +9,7 @@ pub use typed::FieldName;
 
 use std::collections::BTreeMap;
 use texts::dates::Interval;
-use texts::internal::{Date, NUMBER_DIGITS_MAX};
+use texts::{Date, NUMBER_DIGITS_MAX};
 use unicode_normalization::UnicodeNormalization as _;
 
 /// Words that may precede the number in a date. Months count by their first three letters too.

@@ -14,8 +14,8 @@ use questions::row_groups::{Item, RowList, Slot};
 use rows::Column;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use texts::TypeTally;
 use texts::dates::{Interval, Period, Spelling};
-use texts::internal::TypeTally;
 use words::Mode;
 
 /// The values of a field that a summary lists in full, and how many it lists of more than that.

@@ -16,8 +16,7 @@ use questions::fields::is_same_field;
 use search::collation::name_key;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
-use texts::Kind;
-use texts::internal::MARKS_TRANSCRIPTS_SINCE;
+use texts::{Kind, MARKS_TRANSCRIPTS_SINCE};
 use words::Mode;
 
 /// All texts of a room, sorted by id, and their fields.

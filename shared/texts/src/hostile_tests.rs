@@ -77,7 +77,7 @@ fn zeros_after_gzip_members_are_padding() {
 fn a_hard_link_in_a_tar_archive_gets_a_note() {
     let read = read_all("a.tar", &tar(b"words", true)).unwrap();
     assert_eq!((read.all().as_str(), read.refused.len()), ("words", 0));
-    assert_eq!(read.notes, [crate::Note::HardLinks { count: 1 }]);
+    assert_eq!(read.notes, [crate::Remark::HardLinks { count: 1 }]);
 }
 
 #[cfg(feature = "pdf")]

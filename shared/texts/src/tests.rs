@@ -205,9 +205,7 @@ fn truncated_files_are_refused() {
 /// The page and the packages show the same messages, and their users have no command line.
 #[test]
 fn no_note_or_refusal_names_a_flag() {
-    for source in
-        [include_str!("input/note.rs"), include_str!("input/remark.rs"), include_str!("input/refusal.rs")]
-    {
+    for source in [include_str!("input/remark.rs"), include_str!("input/refusal.rs")] {
         let with_flag =
             source.lines().find(|line| line.contains(" --") && !line.trim_start().starts_with("//"));
         assert_eq!(with_flag, None);

@@ -9,7 +9,7 @@ use bridge::Attachment;
 use bytes::Bytes;
 use catalogue::{Answer, Query};
 use js_sys::{Array, Uint8Array};
-use local::texts::internal::Labels;
+use local::texts::Labels;
 use node::api::{ErrorCode, Reply, Request};
 use node::state_machine::{Job, JobKind};
 use questions::keywords::{Compare, Reference};

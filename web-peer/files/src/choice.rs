@@ -2,7 +2,7 @@
 
 use bridge::files::{Choice, field_name};
 use node::state_machine::{FIELDS_MAX, TextFields, check_fields};
-use texts::{Encoding, Extraction, Genre, Note, Options, TextColumn};
+use texts::{Encoding, Extraction, Genre, Options, Remark, TextColumn};
 
 /// A smaller file is previewed with all its rows, since it may be a table of fields.
 const WHOLE_BYTES_MAX: f64 = 4e6;
@@ -51,6 +51,9 @@ pub fn rows_to_preview(file_bytes: f64) -> usize {
 }
 
 /// Whether a text with this warning has columns to choose from.
-pub fn asks_for_column(note: &Note) -> bool {
-    matches!(note, Note::Table | Note::Chat | Note::Annotations | Note::Play | Note::OneColumn { .. })
+pub fn asks_for_column(note: &Remark) -> bool {
+    matches!(
+        note,
+        Remark::Table | Remark::Chat | Remark::Annotations | Remark::Play | Remark::OneColumn { .. }
+    )
 }

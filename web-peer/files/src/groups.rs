@@ -5,10 +5,8 @@ use bridge::files::{Choice, FromFiles};
 use bridge::import::Group;
 use bridge::{Attachment, post_with};
 use js_sys::Uint8Array;
-use std::cell::RefCell;
 use std::io;
-use texts::internal::{RowGroup, read_grouped};
-use texts::{Extraction, Kind, Metadata, Refusal, Remark, Source, TextSink};
+use texts::{Extraction, Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use wasm_bindgen::JsValue;
 use web_sys::Blob;
 
@@ -17,30 +15,26 @@ struct Streaming<'a> {
     target: &'a JsValue,
     sink: PageSink<'a>,
     /// Of the text that has begun.
-    name: &'a RefCell<String>,
+    name: String,
 }
 
 pub fn read(
     target: &JsValue,
-    extraction: &Extraction,
+    extraction: Extraction,
     name: &str,
     blob: Blob,
     sink: PageSink<'_>,
 ) -> io::Result<()> {
-    let current = RefCell::default();
-    let choice = sink.choice;
-    let mut streaming = Streaming { target, sink, name: &current };
-    let take = |group| send(target, choice, current.borrow().clone(), group);
-
-    let source = Source::Stream(Box::new(BlobFile::new(blob)));
-    read_grouped(extraction, name, source, &mut streaming, &take).or_else(|why| streaming.refused(name, why))
+    let mut streaming = Streaming { target, sink, name: String::new() };
+    let read = extraction.with_groups(true).read(name, BlobFile::new(blob), &mut streaming);
+    read.or_else(|why| streaming.refused(name, why))
 }
 
 fn send(
     target: &JsValue,
     choice: &Choice,
     name: String,
-    RowGroup { mut rows, text_columns, .. }: RowGroup,
+    RowGroup { mut rows, text_columns }: RowGroup,
 ) -> io::Result<()> {
     rows.columns.rename_cells(|header| choice::field_of(choice, header));
     let group = Group { name, text_columns, rows: rows.columns.len(), text_bytes: rows.texts.len() as u32 };
@@ -63,12 +57,16 @@ impl Streaming<'_> {
 
 impl TextSink for Streaming<'_> {
     fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
-        self.name.replace(name.to_owned());
+        name.clone_into(&mut self.name);
         self.sink.begin(name, kind)
     }
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {
         self.sink.text(piece)
+    }
+
+    fn rows(&mut self, group: RowGroup) -> io::Result<()> {
+        send(self.target, self.sink.choice, self.name.clone(), group)
     }
 
     fn remark(&mut self, remark: Remark) -> io::Result<()> {

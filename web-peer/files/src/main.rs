@@ -11,8 +11,7 @@ use node::sources::{self, TableNames};
 use node::state_machine::{FIELDS_MAX, Job, JobState, Origin};
 use std::io::{self, Read};
 use tables::{Format, Sheet};
-use texts::internal::Labels;
-use texts::{Evidence, Extraction, Kind, Metadata, Note, Refusal, Remark, TextSink};
+use texts::{Evidence, Extraction, Kind, Labels, Metadata, Refusal, Remark, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
 use words::{CountReport, ReportDocument};
@@ -51,7 +50,7 @@ fn main() {
                 let sink = PageSink::new(&name, &chosen);
                 let read = groups::read(
                     &target,
-                    &choice::extraction(&chosen, encoding.as_deref()),
+                    choice::extraction(&chosen, encoding.as_deref()),
                     &name,
                     blob,
                     sink,
@@ -236,9 +235,9 @@ impl TextSink for PageSink<'_> {
         let notes = about
             .notes
             .iter()
-            .filter(|note| !matches!(note, Note::Annotations | Note::SeveralSheets { .. }))
-            .map(ToString::to_string)
-            .chain(text.remarks.iter().map(Remark::to_string))
+            .filter(|note| !matches!(note, Remark::Annotations | Remark::SeveralSheets { .. }))
+            .chain(&text.remarks)
+            .map(Remark::to_string)
             .collect();
         let origin = Origin {
             kind: text.kind.to_string(),

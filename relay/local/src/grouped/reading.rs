@@ -8,8 +8,7 @@ use base::time::Time;
 use bytes::Bytes;
 use questions::row_groups::SourceTable;
 use rows::{GroupRecord, Table};
-use texts::internal::{RowGroup, grouped_events};
-use texts::{Event, Extraction, ReadEvent, Refusal, Share};
+use texts::{Extraction, ReadEvent, Refusal, RowGroup, Share, Workers};
 
 #[derive(Default)]
 pub struct Read {
@@ -39,7 +38,7 @@ impl Files {
 }
 
 pub fn read(files: &Files) -> Result<Read, Error> {
-    let extraction = files.extraction().unwrap_or_default();
+    let extraction = files.extraction().unwrap_or_default().with_groups(true);
     let inputs = &files.inputs;
     let per_input = for_each_input(inputs, files.threads, |number, size, _| {
         entries(files, &extraction, &inputs[number], size)
@@ -91,31 +90,29 @@ fn entries(
     let mut open = Entry::default();
     let mut outcome = Ok(());
 
-    grouped_events(extraction, input.name(), input.source(size)?, &mut |event| {
+    extraction.read_source(input.name(), input.source(size)?, Workers::NONE, &mut |event| {
         if outcome.is_err() {
             return false;
         }
         match event {
-            Event::Read(ReadEvent::Begin { name, .. }) => open = Entry { path: name, ..Entry::default() },
-            Event::Read(ReadEvent::Text(piece)) => {
+            ReadEvent::Begin { name, .. } => open = Entry { path: name, ..Entry::default() },
+            ReadEvent::Text(piece) => {
                 outcome = files.advance(&piece);
                 open.text.extend_from_slice(&piece);
             }
-            Event::Rows(group) => {
+            ReadEvent::Rows(group) => {
                 outcome = files.advance(&group.rows.texts);
                 open.groups.push(*group);
             }
-            Event::Remark(remark) => open.about.remarks.push(remark),
-            Event::Read(ReadEvent::End(metadata)) => {
+            ReadEvent::Remark(remark) => open.about.metadata.notes.push(remark),
+            ReadEvent::End(mut metadata) => {
+                metadata.notes.append(&mut open.about.metadata.notes);
                 open.about.metadata = metadata;
                 entries.push(std::mem::take(&mut open));
             }
-            Event::Read(ReadEvent::Refused { name, why }) => refused.push(Refused::new(&name, &why)),
-            Event::Read(ReadEvent::Failed(Refusal::Io(error))) => {
-                outcome = Err(Error::input(input.name(), &error))
-            }
-            Event::Read(ReadEvent::Failed(why)) => refused.push(Refused::new(input.name(), &why)),
-            _ => {}
+            ReadEvent::Refused { name, why } => refused.push(Refused::new(&name, &why)),
+            ReadEvent::Failed(Refusal::Io(error)) => outcome = Err(Error::input(input.name(), &error)),
+            ReadEvent::Failed(why) => refused.push(Refused::new(input.name(), &why)),
         }
         outcome.is_ok()
     });

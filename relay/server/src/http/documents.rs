@@ -31,8 +31,7 @@ use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use std::sync::Arc;
 use stored::views::Extent;
-use texts::Genre;
-use texts::internal::Labels;
+use texts::{Genre, Labels};
 use utoipa::{IntoParams, ToSchema};
 
 #[derive(Clone, Debug, Serialize, Deserialize, IntoParams)]

@@ -1,12 +1,11 @@
 //! What a server needs of a file, in a form that can leave the process that has read it.
 
-use super::{Extraction, Kind, Preview, ReadEvent, Refusal, origin};
+use super::{Extraction, Kind, Preview, Refusal, origin};
 use bytes::Bytes;
 use node::state_machine::Origin;
 use serde::{Deserialize, Serialize};
 use std::io::Read;
-use texts::Remark;
-use texts::internal::{RowGroup, grouped_stream_events};
+use texts::{ReadEvent, Remark, RowGroup};
 
 /// What to do with a file.
 #[derive(Default)]
@@ -14,8 +13,6 @@ pub struct Task {
     pub extraction: Extraction,
     /// Describe it with this many rows, instead of extracting its texts.
     pub preview: Option<usize>,
-    /// Whether a table that is read by rows is one text, with [`Event::Rows`] in place of its content.
-    pub in_groups: bool,
 }
 
 impl Task {
@@ -95,7 +92,7 @@ impl From<Refusal> for Unreadable {
 }
 
 /// Reads a file, and passes its events to `receive` until that returns `false`.
-pub(super) fn read(name: &str, mut file: impl Read, task: Task, mut receive: impl FnMut(Event) -> bool) {
+pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl FnMut(Event) -> bool) {
     if let Some(rows) = task.preview {
         receive(
             task.extraction
@@ -104,47 +101,32 @@ pub(super) fn read(name: &str, mut file: impl Read, task: Task, mut receive: imp
         );
         return;
     }
+
     let mut current = Kind::Plain;
     let mut remarks = Vec::new();
-    let mut pass_on = |event| {
-        let event = match event {
-            texts::Event::Read(event) => event,
-            texts::Event::Remark(remark) => {
-                remarks.push(remark);
-                return true;
-            }
-            texts::Event::Rows(group) => {
-                let RowGroup { rows, text_columns, .. } = *group;
-                let columns = rows.columns.encode().into();
-                return receive(Event::Rows(Rows { texts: rows.texts.into(), columns, text_columns }));
-            }
-            _ => return true,
-        };
-        receive(match event {
-            ReadEvent::Begin { name, kind } => {
-                current = kind;
-                remarks.clear();
-                Event::Begin { name }
-            }
-            ReadEvent::Text(piece) => Event::Text(piece),
-            ReadEvent::End(about) => Event::End(Extracted {
-                origin: origin(current, &about),
-                notes: about
-                    .notes
-                    .iter()
-                    .map(ToString::to_string)
-                    .chain(remarks.iter().map(Remark::to_string))
-                    .collect(),
-                labels: remarks.iter().find_map(Remark::labels).map(|labels| labels.encode().into()),
-                fields: about.fields,
-            }),
-            ReadEvent::Refused { name, why } => Event::Refused { name, why: why.into() },
-            ReadEvent::Failed(why) => Event::Failed(why.into()),
-        })
-    };
-    if task.in_groups {
-        grouped_stream_events(&task.extraction, name, &mut file, &mut pass_on);
-    } else {
-        task.extraction.read_stream_with(name, file, &mut pass_on);
-    }
+    task.extraction.read_events(name, file, &mut |event| match event {
+        ReadEvent::Begin { name, kind } => {
+            current = kind;
+            remarks.clear();
+            receive(Event::Begin { name })
+        }
+        ReadEvent::Text(piece) => receive(Event::Text(piece)),
+        ReadEvent::Rows(group) => {
+            let RowGroup { rows, text_columns } = *group;
+            let columns = rows.columns.encode().into();
+            receive(Event::Rows(Rows { texts: rows.texts.into(), columns, text_columns }))
+        }
+        ReadEvent::Remark(remark) => {
+            remarks.push(remark);
+            true
+        }
+        ReadEvent::End(about) => receive(Event::End(Extracted {
+            origin: origin(current, &about),
+            notes: about.notes.iter().chain(&remarks).map(Remark::to_string).collect(),
+            labels: remarks.iter().find_map(Remark::labels).map(|labels| labels.encode().into()),
+            fields: about.fields,
+        })),
+        ReadEvent::Refused { name, why } => receive(Event::Refused { name, why: why.into() }),
+        ReadEvent::Failed(why) => receive(Event::Failed(why.into())),
+    });
 }

@@ -16,13 +16,11 @@ mod protocol;
 use bytes::{Buf as _, Bytes};
 use node::state_machine::Origin;
 use std::io::{self, Read};
+use texts::{Evidence, HEAD_BYTES, Metadata};
 use tokio::sync::mpsc;
 
 pub use events::{Cause, Event, Extracted, Rows, Task, Unreadable};
-pub use texts::{
-    About, By, Encoding, Evidence, Extraction, HEAD_BYTES, Kind, Metadata, Note, Options, Preview, ReadEvent,
-    Refusal, TextColumn, WINDOW_BYTES, is_plain, notes_on, read_first, rows,
-};
+pub use texts::{Encoding, Extraction, Kind, Options, Preview, Refusal, TextColumn, read_first};
 
 /// The hint for an unknown encoding name.
 pub const ENCODINGS_HINT: &str = "try utf-8, utf-16le, windows-1251, iso-8859-2, shift_jis or gb18030";
@@ -90,14 +88,6 @@ impl Read for Source {
     }
 }
 
-/// Starts reading a file in this process. The thread stops when the receiver is dropped.
-pub fn read(name: String, file: impl Read + Send + 'static, options: Options) -> mpsc::Receiver<ReadEvent> {
-    let (sender, events) = mpsc::channel(READ_AHEAD);
-    let send = move |event| sender.blocking_send(event).is_ok();
-    std::thread::spawn(move || texts::read_events(&name, file, options, &mut { send }));
-    events
-}
-
 /// Builds the record of a text's source file. The upload adds the counts.
 pub fn origin(kind: Kind, about: &Metadata) -> Origin {
     Origin {
@@ -109,6 +99,3 @@ pub fn origin(kind: Kind, about: &Metadata) -> Origin {
         characters: None,
     }
 }
-
-#[doc(hidden)] // The released name.
-pub type Told = ReadEvent;

@@ -52,8 +52,8 @@ pub struct File {
 }
 
 impl File {
-    pub fn new(name: String, Task { extraction, preview, in_groups }: Task) -> File {
-        let Extraction { options: Options { encoding, column }, sheet, genre, .. } = extraction;
+    pub fn new(name: String, Task { extraction, preview }: Task) -> File {
+        let Extraction { options: Options { encoding, column }, sheet, genre, in_groups, .. } = extraction;
         let encoding = encoding.map(|encoding| encoding.name().to_owned());
         File {
             name,
@@ -72,9 +72,10 @@ impl File {
             column: self.column.clone().map(|(name, by_row)| TextColumn { name, by_row }),
         };
         Task {
-            extraction: Extraction::new(options, self.sheet.clone()).with_genre(self.genre),
+            extraction: Extraction::new(options, self.sheet.clone())
+                .with_genre(self.genre)
+                .with_groups(self.in_groups),
             preview: self.preview,
-            in_groups: self.in_groups,
         }
     }
 }

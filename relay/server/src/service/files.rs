@@ -160,7 +160,11 @@ impl NodeHandle {
             tables,
             groups,
             names: HashMap::new(),
-            events: intake::extract(file.name.clone(), source, Task { extraction, preview: None, in_groups }),
+            events: intake::extract(
+                file.name.clone(),
+                source,
+                Task { extraction: extraction.with_groups(in_groups), preview: None },
+            ),
             peeked: None,
             flight: FuturesOrdered::new(),
             taken: StoredFile::new(&file.placing),
@@ -233,8 +237,7 @@ impl NodeHandle {
     ) -> Result<Preview, E> {
         let _reader = self.take_reader()?;
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
-        let mut events =
-            intake::extract(name, source, Task { extraction, preview: Some(rows), in_groups: false });
+        let mut events = intake::extract(name, source, Task { extraction, preview: Some(rows) });
         tokio::select! {
             event = events.recv() => match event {
                 Some(Event::Preview(preview)) => Ok(preview),

@@ -8,7 +8,6 @@ use super::table_file::{Export, TableFile};
 use super::{Global, answer, client, input, name_fields, report};
 use api::RefusedFile;
 use api::client::Sides;
-use local::internal::{take_readings, take_warnings};
 use local::{Files, Input, NamePattern, read_list};
 use questions::keywords::{Compare, Compared, Reference};
 use questions::selection::Selection;
@@ -179,8 +178,8 @@ impl Comparison<'_> {
                 Some(_) => {}
             }
             let table = files.count()?.table;
-            self.readings.merge(take_readings(files));
-            self.warnings.extend(take_warnings(files));
+            self.readings.merge(files.take_readings());
+            self.warnings.extend(files.take_warnings());
             if let Some(file) = &mut self.file {
                 file.note(label, &files.texts_read());
             }

@@ -107,7 +107,7 @@ impl CountOptions {
         let ((counted, warnings), refused) =
             input::read("counting", input::all(self.files.clone())?, settings, |files| {
                 let counted = Some(count(files)?).filter(|_| files.texts_read() > 0);
-                Ok((counted, local::internal::take_warnings(files)))
+                Ok((counted, files.take_warnings()))
             })?;
         print_warnings(&warnings);
         Ok((counted, Omissions { warnings, refused }))

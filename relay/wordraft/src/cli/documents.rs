@@ -294,9 +294,7 @@ pub async fn store(
     let has_source = name.is_none();
     let names = name.map_or_else(|| local::document_names(inputs), |name| vec![name]);
     let send = async |input: &Input, file: Upload<'_>| {
-        storing
-            .send(client, input, file, replace, local::internal::source_of(input).filter(|_| has_source))
-            .await
+        storing.send(client, input, file, replace, input.source_id().filter(|_| has_source)).await
     };
 
     let mut others = OtherVersions::default();

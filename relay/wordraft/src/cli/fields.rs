@@ -65,9 +65,9 @@ impl Fields {
         place: Place,
     ) -> Result<AddedFile, api::Error> {
         let Place { replace, source, folder } = place;
-        let mut path_fields = local::internal::fields_of(input, input.name(), self.pattern.as_ref());
+        let mut path_fields = input.path_fields(input.name(), self.pattern.as_ref());
         path_fields.extend(folder.map(|folder| (GROUP.to_owned(), folder)));
-        let name_fields = self.pattern.as_ref().map(local::internal::written);
+        let name_fields = self.pattern.as_ref().map(ToString::to_string);
         let details =
             Details { replace, source, bytes: input.size(), fields: self.all(), path_fields, name_fields };
         let added = client.store(file, &details).await?;

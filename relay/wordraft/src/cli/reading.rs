@@ -115,7 +115,7 @@ pub fn print_notes(notes: Vec<Note>) {
             Note::NoFields(path) => {
                 print_message!("wordraft: {}: its name does not match --fields", printable(&path))
             }
-            Note::PageParts(note) => print_message!("wordraft: {}", printable(&note)),
+            Note::Other(note) => print_message!("wordraft: {}", printable(&note)),
         }
     }
 }

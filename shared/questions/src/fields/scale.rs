@@ -3,7 +3,7 @@
 use super::{FieldName, Place, ValueKey};
 use std::cmp::Ordering;
 use texts::dates::{DateTally, Spelling};
-use texts::internal::{Codes, Date, Doubt, TypeTally, is_code};
+use texts::{Codes, Date, Doubt, TypeTally, is_code};
 
 /// How the values of a field are read. Grouping, sorting and selecting all use it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -125,7 +125,7 @@ pub(crate) fn doubtful_year(field: FieldName<'_>, value: &str, date: &Date) -> O
         Doubt::MayBeDay => Some(format!(
             "the dates are ambiguous: “{value}” is taken for {month}, but may be a day without its year. If it is a month, write {name}:ymd instead of {name}"
         )),
-        _ => Some(format!(
+        Doubt::Future => Some(format!(
             "the {name} “{value}” is taken for {month}. If that is wrong, write its year in full, in the Gregorian calendar"
         )),
     }

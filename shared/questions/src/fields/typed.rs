@@ -9,7 +9,7 @@ use rows::Column;
 use search::collation::name_key;
 use std::collections::BTreeMap;
 use texts::dates::{DateOrder, Interval, Period, Spelling};
-use texts::internal::{Date, TypeTally};
+use texts::{Date, TypeTally};
 
 /// More would be mostly empty, as after a mistyped year.
 const PERIODS_MAX: usize = 20_000;

@@ -8,7 +8,7 @@ use crate::{Error, ErrorKind};
 use search::collation::compare_names;
 use std::cmp::Ordering;
 use texts::dates::{DateOrder, DateTally, Spelling};
-use texts::internal::{Date, TypeTally, is_code};
+use texts::{Date, TypeTally, is_code};
 
 /// A smaller number in a field of dates is no year. It may be the day of a date that was not read.
 const YEAR_MIN: f64 = 100.0;

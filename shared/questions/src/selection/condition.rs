@@ -6,7 +6,7 @@ use super::quoted::{Quoted, SIGNS, split};
 use crate::Error;
 use crate::fields::{FieldName, normalised, value_of};
 use std::collections::BTreeMap;
-use texts::internal::{Codes, is_code};
+use texts::{Codes, is_code};
 
 pub(super) type Fields = BTreeMap<String, String>;
 

@@ -7,7 +7,7 @@ use crate::Error;
 use crate::fields::value_of;
 use crate::report::counted;
 use crate::row_groups::{RowList, Standing};
-use texts::internal::TypeTally;
+use texts::TypeTally;
 
 /// The fields of all texts, also of those that are not selected. They can settle how a condition is read.
 #[derive(Clone, Copy)]

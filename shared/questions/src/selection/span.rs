@@ -1,6 +1,6 @@
 //! Compares times as exactly as a condition's bound is written.
 
-use texts::internal::Date;
+use texts::Date;
 
 const NANOS: i128 = 1_000_000_000;
 

@@ -1,6 +1,6 @@
 //! The warnings that apply whichever reader has produced a text: that it has no words, or no speakers although it should.
 
-use crate::input::{Kind, Metadata, Note, Refusal, Remark, TextSink};
+use crate::input::{Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use std::io;
 
 pub fn has_words(text: &[u8]) -> bool {
@@ -41,6 +41,10 @@ impl TextSink for Checks<'_> {
         self.texts.owned_text(piece)
     }
 
+    fn rows(&mut self, group: RowGroup) -> io::Result<()> {
+        self.texts.rows(group)
+    }
+
     fn remark(&mut self, remark: Remark) -> io::Result<()> {
         self.lacks_speakers &= !matches!(remark, Remark::Speech(_));
         self.texts.remark(remark)
@@ -53,7 +57,7 @@ impl TextSink for Checks<'_> {
         // The first row speaks for its file.
         self.needs_speakers &= !self.are_parts;
 
-        metadata.notes.extend((!self.has_words && !self.are_parts).then_some(Note::NoWords));
+        metadata.notes.extend((!self.has_words && !self.are_parts).then_some(Remark::NoWords));
         self.texts.end(metadata)
     }
 

@@ -8,7 +8,7 @@ use crate::detection::clutter::{self, SavedPages, is_system_file};
 use crate::detection::late_notes::LateNotes;
 use crate::input::source::Seekable;
 use crate::input::unpack::{ExactLength, load};
-use crate::input::{Kind, Note, Refusal, Remark, TextSink as _, has_extension};
+use crate::input::{Kind, Refusal, Remark, TextSink as _, has_extension};
 use crate::readers::chats::whatsapp;
 use crate::readers::package::Package;
 use crate::readers::package::names::NameDecoder;
@@ -119,7 +119,7 @@ impl Reader<'_> {
             for message in skipped {
                 reader.texts.remark(Remark::Skipped { message })?;
             }
-            Ok((attachments > 0).then_some(Note::Media { count: attachments }))
+            Ok((attachments > 0).then_some(Remark::Media { count: attachments }))
         })
     }
 
@@ -127,7 +127,7 @@ impl Reader<'_> {
         self.nested(|reader| reader.with_late_note(name, |reader| reader.tar_entries(name, file)))
     }
 
-    fn tar_entries(&mut self, name: &str, file: &mut dyn Read) -> Result<Option<Note>, Refusal> {
+    fn tar_entries(&mut self, name: &str, file: &mut dyn Read) -> Result<Option<Remark>, Refusal> {
         let (mut archive, mut names, mut hard_links) = (tar::Archive::new(file), NameDecoder::new(), 0);
         // A stream shows only the pages so far.
         let mut pages = SavedPages::default();
@@ -153,14 +153,14 @@ impl Reader<'_> {
                 self.finish_entry(&full, read)?;
             }
         }
-        Ok((hard_links > 0).then_some(Note::HardLinks { count: hard_links }))
+        Ok((hard_links > 0).then_some(Remark::HardLinks { count: hard_links }))
     }
 
     /// Gives the warning that `read` returns to the last of its texts.
     fn with_late_note(
         &mut self,
         name: &str,
-        read: impl FnOnce(&mut Reader<'_>) -> Result<Option<Note>, Refusal>,
+        read: impl FnOnce(&mut Reader<'_>) -> Result<Option<Remark>, Refusal>,
     ) -> Result<(), Refusal> {
         let Reader { request, budget, depth, permit, texts } = self;
         let mut texts = LateNotes::new(*texts);
@@ -174,7 +174,7 @@ impl Reader<'_> {
         let read = read(&mut reader);
         *permit = reader.permit;
         // The last file was refused, so no text can carry the warning.
-        if matches!(read, Ok(Some(Note::HardLinks { .. }))) && !texts.holds_text() {
+        if matches!(read, Ok(Some(Remark::HardLinks { .. }))) && !texts.holds_text() {
             let hint = "add the unpacked folder";
             texts.refused(name, Refusal::Unread { what: "an archive with hard links", hint })?;
         }

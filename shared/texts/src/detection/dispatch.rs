@@ -7,7 +7,7 @@ use super::format::{self, Layout};
 use crate::input::bytes::normalize_newlines;
 use crate::input::decode::Decoded;
 use crate::input::lines::Lines;
-use crate::input::{Kind, Metadata, Note, Refusal, Remark, TextSink, has_extension};
+use crate::input::{Kind, Metadata, Refusal, Remark, TextSink, has_extension};
 use crate::readers::chats::{discord, whatsapp};
 use crate::readers::delimited::{self, CellSeparator};
 use crate::readers::gutenberg::{WithoutLicence, mentions_gutenberg};
@@ -217,7 +217,7 @@ fn table_or_text(
     mut output: FileTexts<'_, '_>,
     head: &[u8],
     mut text: Decoded<'_, impl Read>,
-    note: Option<Note>,
+    note: Option<Remark>,
 ) -> Result<(), Refusal> {
     let is_delimited = records::is_delimited(output.name);
     let sample = text.peek(delimited::SAMPLE_BYTES)?;
@@ -281,20 +281,19 @@ fn structured(
         return output.either(
             |records| structure.records(Lines::Stream(&mut &text[..]), records),
             |out| {
-                let Some((notes, remark)) = structure.warnings_if_whole() else {
+                let Some(remark) = structure.warning_if_whole() else {
                     return structure.text(Lines::Stream(&mut &text[..]), out);
                 };
-                remark.map_or(Ok(()), |remark| out.remark(remark))?;
                 out.push(&crate::input::bytes::lossy(&text))?;
-                Ok(notes)
+                Ok(vec![remark])
             },
         );
     }
 
     if has_column {
         output.records(|records| structure.records(Lines::Stream(&mut text), records))
-    } else if let Some((notes, remark)) = structure.warnings_if_whole() {
-        unchanged_with(output, head, text, None, (notes, remark))
+    } else if let Some(remark) = structure.warning_if_whole() {
+        unchanged(output, head, text, None, vec![remark])
     } else {
         // For the warning about another column, which lists these.
         output.finds(|records| structure.records(Lines::Document(""), records));
@@ -305,19 +304,9 @@ fn structured(
 pub fn unchanged(
     output: FileTexts<'_, '_>,
     head: &[u8],
-    text: Decoded<'_, impl Read>,
-    separator: Option<CellSeparator>,
-    notes: Vec<Note>,
-) -> Result<(), Refusal> {
-    unchanged_with(output, head, text, separator, (notes, None))
-}
-
-fn unchanged_with(
-    output: FileTexts<'_, '_>,
-    head: &[u8],
     mut text: Decoded<'_, impl Read>,
     mut separator: Option<CellSeparator>,
-    (mut notes, remark): (Vec<Note>, Option<Remark>),
+    mut notes: Vec<Remark>,
 ) -> Result<(), Refusal> {
     let is_book = separator.is_none() && mentions_gutenberg(head);
     let (to, unused) = output.into_destination();
@@ -330,6 +319,5 @@ fn unchanged_with(
         }
     }
     notes.extend(unused);
-    remark.map_or(Ok(()), |remark| texts.remark(remark))?;
     Ok(texts.end(Metadata { encoding: text.found(), notes, fields: Vec::new() })?)
 }

@@ -1,7 +1,7 @@
 //! Ways to read a file without implementing [`TextSink`]. They also turn a parser's panic into a refusal of that file.
 
 use crate::detection::extraction::{Extraction, Options};
-use crate::input::{Kind, Metadata, Refusal, Remark, TextSink};
+use crate::input::{Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use bytes::Bytes;
 use std::io::{self, Read};
 use std::panic::AssertUnwindSafe;
@@ -26,7 +26,7 @@ pub fn read_all(name: &str, file: impl Read) -> Result<String, Refusal> {
             ReadEvent::Begin { .. } if !text.is_empty() => text.extend_from_slice(b"\n\n"),
             ReadEvent::Text(piece) => text.extend_from_slice(&piece),
             ReadEvent::Refused { why, .. } | ReadEvent::Failed(why) => _ = refusal.get_or_insert(why),
-            ReadEvent::Begin { .. } | ReadEvent::End(_) => {}
+            ReadEvent::Begin { .. } | ReadEvent::Rows(_) | ReadEvent::Remark(_) | ReadEvent::End(_) => {}
         }
         refusal.is_none()
     });
@@ -43,13 +43,14 @@ pub fn read_first(name: &str, file: impl Read) -> Result<Vec<u8>, Refusal> {
             ReadEvent::End(_) => is_whole = true,
             ReadEvent::Refused { why, .. } => _ = refusal.get_or_insert(why),
             ReadEvent::Failed(why) => refusal = Some(why),
+            ReadEvent::Rows(_) | ReadEvent::Remark(_) => {}
         }
         !is_whole
     });
     refusal.filter(|_| !is_whole).map_or(Ok(text), Err)
 }
 
-/// An event of reading a file. Each text has a `Begin`, any number of `Text`s and an `End`, unless it is `Refused`.
+/// An event of reading a file. Each text has a `Begin`, any number of `Text`s, `Rows` and `Remark`s, and an `End`, unless it is `Refused`.
 #[derive(Debug)]
 pub enum ReadEvent {
     /// See [`TextSink::begin`].
@@ -61,6 +62,10 @@ pub enum ReadEvent {
     },
     /// See [`TextSink::text`].
     Text(Bytes),
+    /// See [`TextSink::rows`].
+    Rows(Box<RowGroup>),
+    /// See [`TextSink::remark`].
+    Remark(Remark),
     /// See [`TextSink::end`].
     End(Metadata),
     /// One of several texts is unreadable. Reading continues with the next.
@@ -74,26 +79,6 @@ pub enum ReadEvent {
     Failed(Refusal),
 }
 
-/// What [`Extraction::read_with`] reports. [`ReadEvent`] is a released enum, so it cannot gain variants.
-#[derive(Debug)]
-#[non_exhaustive]
-pub enum Event {
-    /// The progress of reading.
-    Read(ReadEvent),
-    /// See [`TextSink::remark`].
-    Remark(Remark),
-    /// Only from [`grouped_events`](crate::internal::grouped_events).
-    #[doc(hidden)]
-    Rows(Box<crate::records::RowGroup>),
-}
-
-pub(crate) fn without_remarks(receive: &mut dyn FnMut(ReadEvent) -> bool) -> impl FnMut(Event) -> bool {
-    move |event| match event {
-        Event::Read(event) => receive(event),
-        Event::Remark(_) | Event::Rows(_) => true,
-    }
-}
-
 /// Reads a file, and passes its events to `receive` until that returns `false`.
 pub fn read_events(
     name: &str,
@@ -105,7 +90,7 @@ pub fn read_events(
 }
 
 pub(crate) fn send_events(
-    receive: &mut dyn FnMut(Event) -> bool,
+    receive: &mut dyn FnMut(ReadEvent) -> bool,
     read: impl FnOnce(&mut dyn TextSink) -> Result<(), Refusal>,
 ) {
     let mut events = Events { receive, is_wanted: true };
@@ -121,16 +106,12 @@ pub(crate) fn contain_panic(read: impl FnOnce() -> Result<(), Refusal>) -> Resul
 }
 
 struct Events<'a> {
-    receive: &'a mut dyn FnMut(Event) -> bool,
+    receive: &'a mut dyn FnMut(ReadEvent) -> bool,
     is_wanted: bool,
 }
 
 impl Events<'_> {
     fn send(&mut self, event: ReadEvent) -> io::Result<()> {
-        self.send_any(Event::Read(event))
-    }
-
-    fn send_any(&mut self, event: Event) -> io::Result<()> {
         self.is_wanted = self.is_wanted && (self.receive)(event);
         if self.is_wanted { Ok(()) } else { Err(io::ErrorKind::BrokenPipe.into()) }
     }
@@ -149,8 +130,12 @@ impl TextSink for Events<'_> {
         self.send(ReadEvent::Text(piece))
     }
 
+    fn rows(&mut self, group: RowGroup) -> io::Result<()> {
+        self.send(ReadEvent::Rows(Box::new(group)))
+    }
+
     fn remark(&mut self, remark: Remark) -> io::Result<()> {
-        self.send_any(Event::Remark(remark))
+        self.send(ReadEvent::Remark(remark))
     }
 
     fn end(&mut self, about: Metadata) -> io::Result<()> {

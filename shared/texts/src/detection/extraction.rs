@@ -1,8 +1,7 @@
 //! The options of a caller, and the ways to start reading a file.
 
 use super::checks::Checks;
-use super::events::{contain_panic, send_events, without_remarks};
-use crate::detection::events::{Event, ReadEvent};
+use super::events::{ReadEvent, contain_panic, send_events};
 use crate::input::source::{Seekable, Source};
 use crate::input::unpack::{Bomb, Budget};
 use crate::input::workers::Workers;
@@ -70,6 +69,8 @@ pub struct Extraction {
     pub share: Share,
     /// `None` detects transcripts.
     pub genre: Option<Genre>,
+    /// Whether a table that is read by rows is one text, with [groups of rows](TextSink::rows) in place of its content.
+    pub in_groups: bool,
 }
 
 impl Extraction {
@@ -93,6 +94,11 @@ impl Extraction {
         Extraction { genre, ..self }
     }
 
+    /// Sets [`Extraction::in_groups`].
+    pub fn with_groups(self, in_groups: bool) -> Extraction {
+        Extraction { in_groups, ..self }
+    }
+
     /// Whether no option is set that changes the text.
     pub fn is_default(&self) -> bool {
         self.options.encoding.is_none()
@@ -113,11 +119,6 @@ impl Extraction {
 
     /// Like [`read_events`](crate::read_events).
     pub fn read_events(&self, name: &str, file: impl Read, receive: &mut dyn FnMut(ReadEvent) -> bool) {
-        self.read_stream_with(name, file, &mut without_remarks(receive));
-    }
-
-    /// Like [`Extraction::read_events`], with all warnings.
-    pub fn read_stream_with(&self, name: &str, file: impl Read, receive: &mut dyn FnMut(Event) -> bool) {
         send_events(receive, |events| self.read(name, file, events));
     }
 
@@ -128,17 +129,6 @@ impl Extraction {
         source: Source,
         workers: Workers<'_>,
         receive: &mut dyn FnMut(ReadEvent) -> bool,
-    ) {
-        self.read_with(name, source, workers, &mut without_remarks(receive));
-    }
-
-    /// Like [`Extraction::read_source`], with all warnings.
-    pub fn read_with(
-        &self,
-        name: &str,
-        source: Source,
-        workers: Workers<'_>,
-        receive: &mut dyn FnMut(Event) -> bool,
     ) {
         send_events(receive, |events| {
             extract_source(name, source, Request { workers, share: self.share, ..self.request() }, events)
@@ -185,7 +175,7 @@ impl Extraction {
             sheet: self.sheet.as_deref().map(Name::new),
             genre: self.genre,
             preview: None,
-            take_group: None,
+            in_groups: self.in_groups,
             file: None,
             workers: Workers::NONE,
             memory_max: self.memory_max,
@@ -194,7 +184,7 @@ impl Extraction {
     }
 }
 
-pub fn extract_source(
+fn extract_source(
     name: &str,
     source: Source,
     mut request: Request<'_>,

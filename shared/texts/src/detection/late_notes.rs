@@ -1,6 +1,6 @@
 //! Holds back the end of each text until the next one begins, so that the last text can get notes about the whole file.
 
-use crate::input::{Kind, Metadata, Note, Refusal, Remark, TextSink};
+use crate::input::{Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use std::io;
 
 pub struct LateNotes<'a> {
@@ -19,7 +19,7 @@ impl<'a> LateNotes<'a> {
     }
 
     /// Ends the latest text, if it is complete, with these notes.
-    pub fn finish(&mut self, notes: impl IntoIterator<Item = Note>) -> io::Result<()> {
+    pub fn finish(&mut self, notes: impl IntoIterator<Item = Remark>) -> io::Result<()> {
         let Some(mut metadata) = self.ended.take() else { return Ok(()) };
         metadata.notes.extend(notes);
         self.texts.end(metadata)
@@ -34,6 +34,10 @@ impl TextSink for LateNotes<'_> {
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {
         self.texts.text(piece)
+    }
+
+    fn rows(&mut self, group: RowGroup) -> io::Result<()> {
+        self.texts.rows(group)
     }
 
     fn remark(&mut self, remark: Remark) -> io::Result<()> {

@@ -1,7 +1,8 @@
 //! Where extracted texts go.
 
 use crate::input::encoding::DetectedEncoding;
-use crate::input::{Kind, Note, Refusal, Remark};
+use crate::input::{Kind, Refusal, Remark};
+use rows::NewGroup;
 use std::io;
 
 /// Receives texts as they are extracted: for each one `begin`, any number of `text` calls, then `end`.
@@ -17,7 +18,11 @@ pub trait TextSink {
     fn owned_text(&mut self, piece: bytes::Bytes) -> io::Result<()> {
         self.text(&piece)
     }
-    /// Reports a warning about the current text, besides those in its [`Metadata`].
+    /// Appends rows to the current text, which is a table. Only [`Extraction::in_groups`](crate::Extraction::in_groups) leads to this call.
+    fn rows(&mut self, _group: RowGroup) -> io::Result<()> {
+        Err(io::Error::new(io::ErrorKind::Unsupported, "this sink does not take groups of rows"))
+    }
+    /// Reports a warning while the current text is being read. Further warnings come with its [`Metadata`].
     fn remark(&mut self, _remark: Remark) -> io::Result<()> {
         Ok(())
     }
@@ -28,13 +33,22 @@ pub trait TextSink {
     fn refused(&mut self, name: &str, why: Refusal) -> io::Result<()>;
 }
 
+/// Some rows of a table.
+#[derive(Debug)]
+pub struct RowGroup {
+    /// Their texts and columns.
+    pub rows: NewGroup,
+    /// The headers of the columns that have become texts.
+    pub text_columns: Vec<String>,
+}
+
 /// The metadata of an extracted text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Metadata {
     /// The character encoding, for text-based formats. `None` for formats that define their own, such as .docx and PDF.
     pub encoding: Option<DetectedEncoding>,
     /// Warnings to show to the user.
-    pub notes: Vec<Note>,
+    pub notes: Vec<Remark>,
     /// If the text is a table row: its other non-empty cells as (column name, value), in column order. An e-mail
     /// has `sender`, `date` and `subject`.
     pub fields: Vec<(String, String)>,

@@ -8,7 +8,6 @@ use std::sync::Arc;
 const BUFFER_BYTES: usize = 8 << 10;
 
 /// A file for [`Extraction::read_source`](crate::Extraction::read_source).
-#[non_exhaustive]
 pub enum Source {
     /// It can be read only from start to end.
     Stream(Box<dyn Read + Send>),

@@ -7,7 +7,7 @@ mod separator;
 pub use separator::CellSeparator;
 
 use crate::input::refusal::unwrapped;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::records::{BLOCK_BYTES, Name, Records};
 use base::limits;
 use dialect::{ONE_COLUMN, Row, is_line_end};
@@ -175,9 +175,9 @@ impl Table<'_, '_> {
     fn finish(self) {
         let columns = self.guess.width();
         let notes = [
-            self.tallies.ragged.0.map(|(count, first)| Note::RaggedRows { count, first, columns }),
-            self.tallies.stray_quotes.0.map(|(count, first)| Note::StrayQuotes { count, first }),
-            self.guess.has_row_names.then_some(Note::RowNames),
+            self.tallies.ragged.0.map(|(count, first)| Remark::RaggedRows { count, first, columns }),
+            self.tallies.stray_quotes.0.map(|(count, first)| Remark::StrayQuotes { count, first }),
+            self.guess.has_row_names.then_some(Remark::RowNames),
         ];
         notes.into_iter().flatten().for_each(|note| self.records.note(note));
     }

@@ -3,7 +3,7 @@
 //! Text outside these markers is held back. If it grows longer than a licence, it is some other text and is kept.
 
 use crate::input::bytes::{has_start, narrowed};
-use crate::input::{Kind, Metadata, Note, Refusal, Remark, TextSink};
+use crate::input::{Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use memchr::memmem::find;
 use std::io;
 
@@ -136,6 +136,10 @@ impl TextSink for WithoutLicence<'_> {
         if self.book.is_some() { self.text(&piece) } else { self.texts.owned_text(piece) }
     }
 
+    fn rows(&mut self, group: RowGroup) -> io::Result<()> {
+        self.texts.rows(group)
+    }
+
     fn remark(&mut self, remark: Remark) -> io::Result<()> {
         self.texts.remark(remark)
     }
@@ -143,7 +147,7 @@ impl TextSink for WithoutLicence<'_> {
     fn end(&mut self, mut metadata: Metadata) -> io::Result<()> {
         if let Some(mut book) = self.book.take() {
             book.pass_on(true, self.texts)?;
-            metadata.notes.extend(book.has_marker.then_some(Note::GutenbergLicence));
+            metadata.notes.extend(book.has_marker.then_some(Remark::GutenbergLicence));
         }
         self.texts.end(metadata)
     }

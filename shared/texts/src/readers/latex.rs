@@ -6,7 +6,7 @@
 mod commands;
 
 use crate::input::unpack::Budget;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::readers::script::Script;
 use crate::records::writer::TextWriter;
 use commands::Command;
@@ -31,7 +31,7 @@ struct Source<'a> {
     title_depth: usize,
 }
 
-pub fn read(text: &str, budget: &Budget, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+pub fn read(text: &str, budget: &Budget, out: &mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal> {
     let code = || text.lines().filter_map(|line| line.split('%').next());
     let is_preamble = code().any(|line| line.contains("\\begin{document}") && !line.contains("\\verb"));
     let has_shorthands = code().any(|line| {
@@ -58,7 +58,7 @@ pub fn read(text: &str, budget: &Budget, out: &mut TextWriter<'_>) -> Result<Vec
         }
         source.text.clear();
     }
-    Ok(vec![Note::Latex])
+    Ok(vec![Remark::Latex])
 }
 
 /// The text of a value in BibTeX. Databases escape neither `5%` nor `$5`.

@@ -6,7 +6,7 @@ pub mod lines;
 mod mime;
 
 use crate::input::unpack::{LargeFilePermit, check_size};
-use crate::input::{Kind, Metadata, Note, Refusal};
+use crate::input::{Kind, Metadata, Refusal, Remark};
 use crate::records::Reader;
 use crate::records::writer::TextWriter;
 use base::limits;
@@ -61,7 +61,7 @@ impl Reader<'_> {
         let encoding = content.write(self.request.encoding, &mut out)?;
         out.flush()?;
         *attachments += content.attachments;
-        let note = (is_last && *attachments > 0).then_some(Note::Attachments { count: *attachments });
+        let note = (is_last && *attachments > 0).then_some(Remark::Attachments { count: *attachments });
         let unused = if is_last { self.request.unused(false, String::new(), false) } else { Vec::new() };
         Ok(self.texts.end(Metadata {
             encoding,
@@ -224,7 +224,7 @@ mod tests {
         let message = multipart("mixed", &[&body, "Content-Disposition: attachment\n\nno", forwarded]);
         let texts = read_all("1", message.as_bytes()).unwrap();
         assert_eq!(texts.all(), "once\n\x0Bforwarded\n");
-        assert_eq!(texts.notes, [Note::Attachments { count: 1 }]);
+        assert_eq!(texts.notes, [Remark::Attachments { count: 1 }]);
     }
 
     #[test]

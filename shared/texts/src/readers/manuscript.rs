@@ -1,13 +1,13 @@
 //! Reader for Quarto and R Markdown: Markdown without code, formulas, citations and Pandoc's attributes.
 
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::readers::markdown;
 use crate::records::writer::TextWriter;
 
 /// What a citation key or a cross-reference may contain besides letters and digits.
 const KEY_SIGNS: &str = "_:-./";
 
-pub fn read(text: &str, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+pub fn read(text: &str, out: &mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal> {
     let (mut prose, mut fence) = (String::new(), None::<usize>);
     for line in markdown::strip_front_matter(text).lines() {
         let content = line.trim_start_matches([' ', '\t', '>']);
@@ -22,7 +22,7 @@ pub fn read(text: &str, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> 
         prose.push('\n');
     }
     markdown::read_without_formulas(&prose, out)?;
-    Ok(vec![Note::Manuscript])
+    Ok(vec![Remark::Manuscript])
 }
 
 fn push_without_codes(line: &str, prose: &mut String) {

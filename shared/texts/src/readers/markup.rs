@@ -16,7 +16,7 @@ mod workbook;
 
 use crate::input::decode::Decoded;
 use crate::input::unpack::Budget;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::readers::sheets;
 use crate::readers::turns::Turns;
 use crate::records::preview::{Annotations, Tables};
@@ -55,7 +55,7 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
     let has = |bytes: &[u8]| memchr::memmem::find(&sample, bytes).is_some();
     if document.dialect == Dialect::Tei && (has(b"</w>") || has(b":w>")) {
         let annotations = start(SAMPLE_BYTES).map(Document::annotations).unwrap_or_default();
-        notes.extend(annotations.0.first().map(|_| Note::Annotations));
+        notes.extend(annotations.0.first().map(|_| Remark::Annotations));
         output.preview_annotations(|| Ok(annotations))?;
     }
 
@@ -164,7 +164,7 @@ impl<'a> Document<'a> {
         speeches.finish()
     }
 
-    fn text(mut self, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+    fn text(mut self, out: &mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal> {
         out.fields = self.header().fields();
         let note = match self.dialect {
             Dialect::Svg => svg::read(&self.root, &mut self.parser, out).map(|()| None)?,

@@ -10,7 +10,7 @@ pub use lines::Vendor;
 
 use crate::input::lines::Lines;
 use crate::input::unpack::check_size;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::records::writer::TextWriter;
 use crate::records::{self, Entry, Records};
 use base::limits;
@@ -67,7 +67,7 @@ pub fn records(vendor: Vendor, lines: Lines<'_>, records: &mut Records<'_>) -> R
 }
 
 /// Writes the text of each article, and returns the warnings about the other columns and the articles without one.
-pub fn bodies(vendor: Vendor, lines: Lines<'_>, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+pub fn bodies(vendor: Vendor, lines: Lines<'_>, out: &mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal> {
     let mut others: Vec<String> = Vec::new();
     let mut empty = 0;
     for_each_article(vendor, lines, |entry| {
@@ -82,8 +82,8 @@ pub fn bodies(vendor: Vendor, lines: Lines<'_>, out: &mut TextWriter<'_>) -> Res
         Ok(out.end_line()?)
     })?;
 
-    let mut notes = vec![Note::OneColumn { name: TEXT.to_owned(), others: records::list(&others) }];
-    notes.extend((empty > 0).then_some(Note::RowsWithoutText { empty }));
+    let mut notes = vec![Remark::OneColumn { name: TEXT.to_owned(), others: records::list(&others) }];
+    notes.extend((empty > 0).then_some(Remark::RowsWithoutText { empty }));
     Ok(notes)
 }
 

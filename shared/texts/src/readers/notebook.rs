@@ -1,7 +1,7 @@
 //! Reader for Jupyter notebooks: extracts the Markdown cells, without code and its output.
 
 use crate::input::unpack::check_size;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::readers::markdown;
 use crate::records::writer::TextWriter;
 use base::limits;
@@ -37,13 +37,13 @@ enum CellType {
     Other,
 }
 
-pub fn read(text: &[u8], out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+pub fn read(text: &[u8], out: &mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal> {
     let notebook: Notebook =
         serde_json::from_slice(text).map_err(|error| Refusal::damaged("notebook", error))?;
     let mut note = None;
     for cell in notebook.cells.iter().chain(notebook.worksheets.iter().flat_map(|sheet| &sheet.cells)) {
         if cell.cell_type == CellType::Other {
-            note = Some(Note::NotebookCode);
+            note = Some(Remark::NotebookCode);
         } else {
             check_size("notebook cell", cell.source.len(), limits::NOTEBOOK_CELL_BYTES_MAX as u64)?;
             markdown::read_without_formulas(&cell.source, out)?;

@@ -27,7 +27,7 @@ mod tests;
 mod unknown;
 
 use crate::input::unpack::Budget;
-use crate::input::{Note, Refusal, Remark};
+use crate::input::{Refusal, Remark};
 use crate::records::Layout as _;
 use crate::records::preview::excerpt;
 use crate::records::writer::TextWriter;
@@ -50,7 +50,7 @@ pub struct Text {
     fields: Vec<Vec<String>>,
     /// By page and line.
     headings: BTreeMap<(usize, usize), Heading>,
-    notes: Vec<Note>,
+    notes: Vec<Remark>,
     remarks: Vec<Remark>,
 }
 
@@ -71,7 +71,7 @@ pub fn read(file: Vec<u8>, budget: &Budget) -> Result<Text, Refusal> {
     }
     let mut notes = Vec::new();
     if empty > 0 {
-        notes.push(Note::PagesWithoutText { empty, pages: pages.len() });
+        notes.push(Remark::PagesWithoutText { empty, pages: pages.len() });
     }
     let lines = || pages.iter().flatten().map(|line| line.text.as_str());
     notes.extend(unknown::note(lines()));
@@ -92,7 +92,7 @@ pub fn read(file: Vec<u8>, budget: &Budget) -> Result<Text, Refusal> {
 }
 
 impl Text {
-    pub fn write(&self, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+    pub fn write(&self, out: &mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal> {
         for (page, (lines, values)) in self.pages.iter().zip(&self.fields).enumerate() {
             for (at, line) in lines.iter().enumerate() {
                 if let Some(heading) = self.headings.get(&(page, at)) {

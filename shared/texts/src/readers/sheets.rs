@@ -27,7 +27,7 @@ pub mod ooxml;
 mod tests;
 
 use crate::input::unpack::{Budget, check_size};
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::records::writer::TextWriter;
 use crate::records::{FileTexts, Grid, Records};
 use base::limits;
@@ -53,7 +53,7 @@ pub fn read(
         let findings = records.into_findings();
         findings.check(None, sheet)?;
         let sheets = (sheet.is_none() && findings.sheets_with_rows > 1)
-            .then(|| Note::SeveralSheets { names: findings.sheet_names() });
+            .then(|| Remark::SeveralSheets { names: findings.sheet_names() });
         Ok(crate::records::table_notes(&findings.columns).into_iter().chain(sheets).collect())
     })
 }

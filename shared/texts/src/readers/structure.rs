@@ -1,7 +1,7 @@
 //! Finds the records in a text that has no markup for them, whichever kind of file it came from.
 
 use crate::input::lines::Lines;
-use crate::input::{HEAD_BYTES, Note, Refusal, Remark};
+use crate::input::{HEAD_BYTES, Refusal, Remark};
 use crate::readers::news::{self, Vendor};
 use crate::readers::subtitles::{self, captions};
 use crate::readers::transcript::{self, Speakers};
@@ -42,11 +42,11 @@ impl Structure {
             .or_else(|| (may_have_captions && captions::has_times(head)).then_some(Structure::Captions))
     }
 
-    /// If its text is read as it is unless a column is chosen: the warnings that say so.
-    pub fn warnings_if_whole(&self) -> Option<(Vec<Note>, Option<Remark>)> {
+    /// If its text is read as it is unless a column is chosen: the warning that says so.
+    pub fn warning_if_whole(&self) -> Option<Remark> {
         match self {
-            Structure::Transcript(speakers) if speakers.is_cast => Some((vec![Note::Play], None)),
-            Structure::Unread(remark) => Some((Vec::new(), Some(remark.clone()))),
+            Structure::Transcript(speakers) if speakers.is_cast => Some(Remark::Play),
+            Structure::Unread(remark) => Some(remark.clone()),
             Structure::Transcript(_) | Structure::News(_) | Structure::Captions => None,
         }
     }
@@ -73,13 +73,13 @@ impl Structure {
     }
 
     /// Writes only what was said, or the bodies of the articles.
-    pub fn text(&self, lines: Lines<'_>, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
-        let mut notes = vec![Note::Transcript];
+    pub fn text(&self, lines: Lines<'_>, out: &mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal> {
+        let mut notes = vec![Remark::Transcript];
         match self {
             Structure::News(vendor) => return news::bodies(*vendor, lines, out),
             Structure::Transcript(speakers) => {
                 transcript::read(speakers, lines, Turns::as_text(out))?;
-                notes.extend(speakers.has_licence.then_some(Note::GutenbergLicence));
+                notes.extend(speakers.has_licence.then_some(Remark::GutenbergLicence));
             }
             Structure::Captions => read_captions(lines, Turns::as_text(out))?,
             Structure::Unread(_) => unreachable!("it is read whole"),
@@ -101,7 +101,7 @@ impl FileTexts<'_, '_> {
     /// Reads a column of a document's [`Structure`] or of its tables, or else its text.
     pub fn document(
         self,
-        read: impl FnMut(&mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>,
+        read: impl FnMut(&mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal>,
     ) -> Result<(), Refusal> {
         let read = std::cell::RefCell::new(read);
         let write = |out: &mut TextWriter<'_>| read.borrow_mut()(out).map(drop);
@@ -126,16 +126,15 @@ impl FileTexts<'_, '_> {
 pub fn with_structure<'a>(
     out: &mut TextWriter<'a>,
     genre: Option<Genre>,
-    read: impl FnOnce(&mut TextWriter<'a>) -> Result<Vec<Note>, Refusal>,
-) -> Result<Vec<Note>, Refusal> {
+    read: impl FnOnce(&mut TextWriter<'a>) -> Result<Vec<Remark>, Refusal>,
+) -> Result<Vec<Remark>, Refusal> {
     out.hold(move |text| Structure::of_document(text, genre).is_some());
     let mut notes = read(out)?;
     let Some(structure) = out.release().and_then(|text| Structure::of_document(text, genre)) else {
         return Ok(notes);
     };
-    if let Some((more, remark)) = structure.warnings_if_whole() {
-        notes.extend(more);
-        remark.map_or(Ok(()), |remark| out.remark(remark))?;
+    if let Some(remark) = structure.warning_if_whole() {
+        notes.push(remark);
         return Ok(notes);
     }
 

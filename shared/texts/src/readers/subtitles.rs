@@ -4,7 +4,7 @@ pub mod captions;
 mod repeats;
 
 use crate::input::lines::Lines;
-use crate::input::{Fraction, Note, Refusal};
+use crate::input::{Fraction, Refusal, Remark};
 use crate::readers::transcript::{self, Speakers, may_be_title};
 use crate::readers::turns::{self, Turns};
 use crate::records::markup::entity;
@@ -33,7 +33,7 @@ struct Cue<'a> {
 type Visit<'a> = &'a mut dyn FnMut(&Cue<'_>) -> Result<(), Refusal>;
 
 /// Reads SubRip, WebVTT, SBV, SubStation Alpha, MicroDVD, LRC or a transcript, regardless of the file's extension.
-pub fn read(text: &str, mut turns: Turns<'_, '_>) -> Result<Vec<Note>, Refusal> {
+pub fn read(text: &str, mut turns: Turns<'_, '_>) -> Result<Vec<Remark>, Refusal> {
     let text = text.trim_start_matches('\u{FEFF}').trim_start();
     let (lines, mut notes) = (text.lines().map(str::trim), Vec::new());
     if text.starts_with("WEBVTT") || lines.clone().any(is_timing) {
@@ -51,12 +51,12 @@ pub fn read(text: &str, mut turns: Turns<'_, '_>) -> Result<Vec<Note>, Refusal> 
     } else if let Some(speakers) =
         Speakers::of(text).filter(|_| !lines.clone().any(|line| stamp(line).is_some()))
     {
-        return transcript::read(&speakers, Lines::Document(text), turns).map(|()| vec![Note::Transcript]);
+        return transcript::read(&speakers, Lines::Document(text), turns).map(|()| vec![Remark::Transcript]);
     } else if lines.clone().any(|line| stamp(line).is_some() || heading(line).is_some()) {
         spoken_once(&mut turns, |visit| timed_lines(text, visit))?;
-        notes.push(Note::Transcript);
+        notes.push(Remark::Transcript);
     } else {
-        return turns.unchanged(text).map(|()| vec![Note::NoTimings]);
+        return turns.unchanged(text).map(|()| vec![Remark::NoTimings]);
     }
     turns.finish().map(|()| notes)
 }

@@ -3,7 +3,7 @@
 //! By default it restores the running text. A selected column yields its values, separated by spaces.
 
 use crate::input::refusal::unwrapped;
-use crate::input::{Kind, Note, Refusal};
+use crate::input::{Kind, Refusal, Remark};
 use crate::records::Name;
 use crate::records::preview::Annotations;
 use crate::records::writer::TextWriter;
@@ -26,7 +26,7 @@ pub fn read(
     text: impl Read,
     wanted: Option<&Name>,
     out: &mut TextWriter<'_>,
-) -> Result<Vec<Note>, Refusal> {
+) -> Result<Vec<Remark>, Refusal> {
     let names = default_names(kind).to_owned();
     let mut corpus = Corpus { out, names, column: None, covered: 0, needs_space: false };
     let (mut text, mut buffer) = (BufReader::new(text), Vec::new());
@@ -60,7 +60,7 @@ pub fn read(
         buffer.clear();
     }
     out.end_line()?;
-    Ok(Vec::from_iter(wanted.is_none().then_some(Note::Annotations)))
+    Ok(Vec::from_iter(wanted.is_none().then_some(Remark::Annotations)))
 }
 
 /// The columns of a sample, apart from the words themselves and their positions in the sentence.

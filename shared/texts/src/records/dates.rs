@@ -21,7 +21,6 @@ const DAY_SECONDS: i64 = 24 * 60 * 60;
 
 /// The time that a date stands for: `2023` is a whole year. Its ends are in seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Interval {
     /// Its first second.
     pub start: i64,
@@ -57,7 +56,6 @@ fn day_of(second: i64) -> Option<Date> {
 
 /// A unit of the calendar.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Period {
     /// Named like `2024-03-15`.
     Day,
@@ -122,7 +120,6 @@ impl Period {
 
 /// How to read `03/04/05`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum DateOrder {
     /// 3 April 2005
     DayFirst,
@@ -154,7 +151,6 @@ impl DateOrder {
 
 /// How the dates of a field are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Spelling {
     /// The likeliest order.
     pub order: DateOrder,

@@ -2,7 +2,7 @@
 
 use super::Records;
 use crate::input::unpack::check_size;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use base::limits;
 
 /// Real records have up to 70 tags.
@@ -89,11 +89,11 @@ impl Records<'_> {
 
     fn count_empty_entry(&mut self) {
         for note in &mut self.findings.notes {
-            if let Note::RowsWithoutText { empty } = note {
+            if let Remark::RowsWithoutText { empty } = note {
                 *empty += 1;
                 return;
             }
         }
-        self.note(Note::RowsWithoutText { empty: 1 });
+        self.note(Remark::RowsWithoutText { empty: 1 });
     }
 }

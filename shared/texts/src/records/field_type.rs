@@ -14,7 +14,6 @@ const CATEGORIES_MAX: usize = 200;
 /// What most values of a field are.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum FieldType {
     /// Months, days or times.
     Date,

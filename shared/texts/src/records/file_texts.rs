@@ -2,7 +2,7 @@
 
 use crate::input::encoding::DetectedEncoding;
 use crate::input::unpack::{Budget, LargeFilePermit};
-use crate::input::{Kind, Metadata, Note, Refusal, Remark, TextSink};
+use crate::input::{Kind, Metadata, Refusal, Remark, TextSink};
 use crate::records::preview::{Annotations, Tables};
 use crate::records::writer::{self, TextWriter};
 use crate::records::{self, Findings, Genre, Groups, Name, OneText, Output, Reader, Records, Request, Rows};
@@ -144,7 +144,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
     }
 
     /// Also returns the warnings about the column and the sheet.
-    pub fn into_destination(self) -> (Destination<'a>, Vec<Note>) {
+    pub fn into_destination(self) -> (Destination<'a>, Vec<Remark>) {
         let notes = self.unused_options(false);
         (
             Destination {
@@ -157,14 +157,14 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         )
     }
 
-    fn unused_options(&self, has_sheets: bool) -> Vec<Note> {
+    fn unused_options(&self, has_sheets: bool) -> Vec<Remark> {
         self.reader.request.unused(self.is_column_used, records::list(&self.others), has_sheets)
     }
 
     /// Makes one text of all that `read` writes.
     pub fn whole(
         self,
-        read: impl FnOnce(&mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>,
+        read: impl FnOnce(&mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal>,
     ) -> Result<(), Refusal> {
         self.whole_with(false, |out, _| read(out))
     }
@@ -172,7 +172,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
     pub fn whole_with(
         self,
         has_sheets: bool,
-        read: impl FnOnce(&mut TextWriter<'_>, &mut Option<LargeFilePermit>) -> Result<Vec<Note>, Refusal>,
+        read: impl FnOnce(&mut TextWriter<'_>, &mut Option<LargeFilePermit>) -> Result<Vec<Remark>, Refusal>,
     ) -> Result<(), Refusal> {
         let unused = self.unused_options(has_sheets);
         let Reader { texts, permit, request, .. } = self.reader;
@@ -212,7 +212,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
     /// Reads a column of a book's tables, or else its text. Its dialogues are no transcript.
     pub fn book(
         self,
-        read: impl FnMut(&mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>,
+        read: impl FnMut(&mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal>,
     ) -> Result<(), Refusal> {
         let read = std::cell::RefCell::new(read);
         self.either(
@@ -225,7 +225,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
     pub fn either(
         mut self,
         records: impl FnOnce(&mut Records<'_>) -> Result<(), Refusal>,
-        text: impl FnOnce(&mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>,
+        text: impl FnOnce(&mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal>,
     ) -> Result<(), Refusal> {
         if self.wants_records() {
             match self.read_records(self.column(), Box::new(records)) {
@@ -243,7 +243,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         &mut self,
         column: Option<&Name>,
         read: ReadRecords<'_>,
-    ) -> Result<Option<Vec<Note>>, Refusal> {
+    ) -> Result<Option<Vec<Remark>>, Refusal> {
         let Reader { request, texts, permit, .. } = &mut *self.reader;
         let (Request { sheet, by_row, preview, workers, .. }, encoding, others) =
             (*request, self.encoding, &mut self.others);
@@ -256,7 +256,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
             findings.check(column, sheet.as_ref())?;
             findings
                 .notes
-                .extend(sheet.as_ref().filter(|_| findings.sheets.is_empty()).map(|_| Note::SheetNotUsed));
+                .extend(sheet.as_ref().filter(|_| findings.sheets.is_empty()).map(|_| Remark::SheetNotUsed));
             findings.notes.extend(request.unused_encoding(encoding).filter(|_| preview.is_none()));
             Ok::<_, Refusal>(findings)
         };
@@ -269,8 +269,8 @@ impl<'a, 'b> FileTexts<'a, 'b> {
             (found.tables, found.sheets) = (tables.finish(&sheets), sheets);
             return Ok(Some(notes));
         }
-        if let Some(take) = request.take_group.filter(|_| *by_row) {
-            let mut groups = Groups::new(to, take);
+        if *by_row && request.in_groups {
+            let mut groups = Groups::new(to);
             let findings = run(&mut groups)?;
             groups.finish(findings)?;
         } else if *by_row {

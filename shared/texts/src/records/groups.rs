@@ -2,28 +2,13 @@
 
 use super::rows::{NAMES, as_name, field_value, parents_of, text_of};
 use super::{Findings, Output, Record};
-use crate::input::{Metadata, Note, Refusal};
+use crate::input::{Metadata, Refusal, Remark, RowGroup};
 use crate::records::Destination;
 use base::limits;
 use rows::{Builder, Cell, Dictionary, NewGroup};
-use std::io;
-
-/// Some rows of a table.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct RowGroup {
-    /// Their texts and columns.
-    pub rows: NewGroup,
-    /// The headers of the columns that have become texts.
-    pub text_columns: Vec<String>,
-}
-
-/// Takes the groups of the text that has begun.
-pub type TakeGroup<'a> = &'a dyn Fn(RowGroup) -> io::Result<()>;
 
 pub struct Groups<'a> {
     to: Destination<'a>,
-    take: TakeGroup<'a>,
     builder: Builder,
     layout: Layout,
     text_columns: Vec<String>,
@@ -54,10 +39,9 @@ struct Names {
 }
 
 impl<'a> Groups<'a> {
-    pub fn new(to: Destination<'a>, take: TakeGroup<'a>) -> Groups<'a> {
+    pub fn new(to: Destination<'a>) -> Groups<'a> {
         Groups {
             to,
-            take,
             builder: Builder::new(field_value),
             layout: Layout::default(),
             text_columns: Vec::new(),
@@ -72,7 +56,7 @@ impl<'a> Groups<'a> {
         let last = self.builder.finish().ok_or(Refusal::EmptyColumn)?;
         self.pass_on(last)?;
 
-        notes.extend((self.empty > 0).then_some(Note::RowsWithoutText { empty: self.empty }));
+        notes.extend((self.empty > 0).then_some(Remark::RowsWithoutText { empty: self.empty }));
         self.to.end(remarks, Metadata { encoding: self.to.encoding.get(), notes, fields: Vec::new() })
     }
 
@@ -80,7 +64,7 @@ impl<'a> Groups<'a> {
         if !std::mem::replace(&mut self.has_begun, true) {
             self.to.texts.begin(self.to.name, self.to.kind)?;
         }
-        Ok((self.take)(RowGroup { rows, text_columns: self.text_columns.clone() })?)
+        Ok(self.to.texts.rows(RowGroup { rows, text_columns: self.text_columns.clone() })?)
     }
 
     fn lay_out(&mut self, record: &Record<'_>) {

@@ -1,7 +1,7 @@
 //! Finds the header among the first rows of a table, which often begins with a title or with remarks.
 
 use super::{Name, Records, surveys};
-use crate::input::Note;
+use crate::input::Remark;
 
 /// How many rows may precede the header.
 const ROWS_ABOVE_MAX: usize = 40;
@@ -69,7 +69,7 @@ impl Header {
         // Whoever names a column knows where the table begins.
         if is_wanted && records.wanted.is_none_or(|wanted| wanted.index().is_some()) {
             let count = self.body.saturating_sub(1).max(self.at);
-            (count > 0).then(|| records.note(Note::HeaderRows { count }));
+            (count > 0).then(|| records.note(Remark::HeaderRows { count }));
         }
         is_wanted
     }

@@ -35,7 +35,6 @@ const TEXTS_MAX: usize = 20;
 /// The structure and the first records of a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct Preview {
     /// The file itself, or the first 20 files of an archive or messages of a mailbox.
     pub texts: Vec<PreviewedText>,
@@ -53,7 +52,6 @@ impl Preview {
 /// One text or table.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct PreviewedText {
     /// The file's name, or `archive/entry`.
     pub name: String,
@@ -79,7 +77,6 @@ pub struct PreviewedText {
 /// An annotation of each word, such as its lemma or its part of speech.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(as = PreviewedAnnotation))]
-#[non_exhaustive]
 pub struct Annotation {
     /// The name or number that selects it as a column.
     pub name: String,
@@ -105,7 +102,6 @@ impl Annotations {
 /// A sheet of a workbook.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(as = PreviewedSheet))]
-#[non_exhaustive]
 pub struct Sheet {
     /// Its name.
     pub name: String,
@@ -116,7 +112,6 @@ pub struct Sheet {
 /// The records of a sheet, a document's table, or a list in JSON or XML.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(as = PreviewedTable))]
-#[non_exhaustive]
 pub struct Table {
     /// The name of its sheet, or its path. It may be empty.
     pub name: String,
@@ -133,7 +128,6 @@ pub struct Table {
 /// A column of a table.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(as = PreviewedColumn))]
-#[non_exhaustive]
 pub struct Column {
     /// The name that selects it: its header, or its number if it has none or shares it.
     pub name: String,
@@ -327,7 +321,7 @@ impl TextSink for Previewer<'_> {
         let mut text = self.found.take();
         text.start = excerpt(&String::from_utf8_lossy(&self.start), CELL_CHARACTERS * 2);
         text.encoding = encoding.map(|found| found.encoding.name().to_owned());
-        notes.retain(|note| !(text.is_table && *note == crate::input::Note::NoWords));
+        notes.retain(|note| !(text.is_table && *note == crate::input::Remark::NoWords));
         text.notes.splice(..0, notes.iter().map(ToString::to_string));
         if self.preview.texts.len() < TEXTS_MAX {
             self.preview.texts.push(text);

@@ -1,12 +1,12 @@
 //! What a caller wants of a file, and the state of reading it.
 
+use super::Name;
 use super::preview::PreviewedText;
-use super::{Name, TakeGroup};
 use crate::input::encoding::DetectedEncoding;
 use crate::input::source::{ReadAt, Seekable};
 use crate::input::unpack::{Budget, LargeFilePermit, check_size, load_beginning};
 use crate::input::workers::Workers;
-use crate::input::{Note, Refusal, Share, TextSink};
+use crate::input::{Refusal, Remark, Share, TextSink};
 use encoding_rs::Encoding;
 use std::cell::{Cell, RefCell};
 use std::io::Read;
@@ -15,7 +15,6 @@ use std::sync::Arc;
 /// What a user says a text is, where the readers would otherwise guess.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Genre {
     /// An interview or a play. Only its speech is counted, however its speakers are labelled.
     Transcript,
@@ -43,8 +42,8 @@ pub struct Request<'a> {
     pub column: Option<Name>,
     pub by_row: bool,
     pub genre: Option<Genre>,
-    /// If set, rows are passed on in groups.
-    pub take_group: Option<TakeGroup<'a>>,
+    /// Whether rows are passed on in groups.
+    pub in_groups: bool,
     pub sheet: Option<Name>,
     /// Where the tables of the current text go, and how many of their rows.
     pub preview: Option<(&'a RefCell<PreviewedText>, usize)>,
@@ -57,20 +56,22 @@ pub struct Request<'a> {
 
 impl Request<'_> {
     /// The warnings for a file that is read as one text. `others` lists its columns.
-    pub fn unused(&self, is_column_used: bool, others: String, has_sheets: bool) -> Vec<Note> {
+    pub fn unused(&self, is_column_used: bool, others: String, has_sheets: bool) -> Vec<Remark> {
         let column = match &self.column {
-            Some(column) if !is_column_used => Some(Note::ColumnNotUsed { name: column.to_string(), others }),
-            Some(_) if self.by_row && self.preview.is_none() => Some(Note::RowsNotUsed),
+            Some(column) if !is_column_used => {
+                Some(Remark::ColumnNotUsed { name: column.to_string(), others })
+            }
+            Some(_) if self.by_row && self.preview.is_none() => Some(Remark::RowsNotUsed),
             _ => None,
         };
         column
             .into_iter()
-            .chain((self.sheet.is_some() && !has_sheets).then_some(Note::SheetNotUsed))
+            .chain((self.sheet.is_some() && !has_sheets).then_some(Remark::SheetNotUsed))
             .collect()
     }
 
-    pub fn unused_encoding(&self, used: &Cell<Option<DetectedEncoding>>) -> Option<Note> {
-        (self.encoding.is_some() && used.get().is_none()).then_some(Note::EncodingNotUsed)
+    pub fn unused_encoding(&self, used: &Cell<Option<DetectedEncoding>>) -> Option<Remark> {
+        (self.encoding.is_some() && used.get().is_none()).then_some(Remark::EncodingNotUsed)
     }
 }
 

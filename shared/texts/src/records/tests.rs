@@ -1,7 +1,7 @@
 //! Tables, chats and transcripts as people export them, from the file to its texts. `|` stands for a record boundary.
 
 use crate::testing::{Collected, zip_of};
-use crate::{Extraction, Note, Options, PreviewedText, Refusal, TextColumn};
+use crate::{Extraction, Options, PreviewedText, Refusal, Remark, TextColumn};
 use base::limits;
 use proptest::prelude::*;
 
@@ -25,7 +25,7 @@ pub fn records(texts: &Collected) -> String {
 
 /// An empty `column` reads the whole file. Returns the notes.
 #[track_caller]
-pub fn check(name: &str, file: impl AsRef<[u8]>, column: &str, expected: &str) -> Vec<Note> {
+pub fn check(name: &str, file: impl AsRef<[u8]>, column: &str, expected: &str) -> Vec<Remark> {
     let texts = extract(name, &file, column, false, None).unwrap();
     assert_eq!(records(&texts), expected, "{}", String::from_utf8_lossy(file.as_ref()));
     texts.notes
@@ -90,7 +90,7 @@ mod delimited {
             "\"g\"\t\"text\"\n\"1\"\t\"a\"\t\"one\"\n\"2\"\t\"b\"\t\"\\\"two\\\"\"\n",
             "\"text\"\n\"1\" \"one\"\n\"2\" \"\\\"two\\\"\"\n",
         ] {
-            assert_eq!(check("a.txt", table, "text", "one|\"two\""), [Note::RowNames]);
+            assert_eq!(check("a.txt", table, "text", "one|\"two\""), [Remark::RowNames]);
         }
     }
 
@@ -104,7 +104,7 @@ mod delimited {
         );
         let table = "id,text,label\n1,\"one,a\n2,he said \"two\",b\n3,\"a \"b, c\" d\",c\n";
         let notes = check("a.csv", table, "text", "\"one|he said \"two\"|a \"b, c\" d");
-        assert_eq!(notes, [Note::StrayQuotes { count: 2, first: 2 }]);
+        assert_eq!(notes, [Remark::StrayQuotes { count: 2, first: 2 }]);
         assert_eq!(check("a.tsv", "id\ttext\tlabel\n1\t\"one\ta\n2\ttwo\"\tb\n", "label", "a|b"), []);
         check("a.tsv", "id\ttext\n1\t\"one\ntwo\"\n", "text", "one two");
     }
@@ -114,7 +114,7 @@ mod delimited {
         let table = format!("id,text\n{}7,late, and cold\n8\n", "1,sea\n".repeat(100_000));
         let texts = extract("a.csv", table, "text", false, None).unwrap();
         assert!(records(&texts).ends_with("sea|late, and cold"));
-        assert_eq!(texts.notes, [Note::RaggedRows { count: 2, first: 100_002, columns: 2 }]);
+        assert_eq!(texts.notes, [Remark::RaggedRows { count: 2, first: 100_002, columns: 2 }]);
     }
 
     #[test]
@@ -122,7 +122,7 @@ mod delimited {
         check("a.csv", "warm,bread\n".repeat(3), "warm", "warm|warm");
         check("a.csv", "id,\"Was  war\nscho\u{308}n?\"\n1,a\n", "was war schön?", "a");
         let notes = check("a.csv", "why,id,why\na,1,b\n", "why", "a|b");
-        assert!(matches!(&notes[..], [Note::SeveralColumns { names }] if names.contains("number 3")));
+        assert!(matches!(&notes[..], [Remark::SeveralColumns { names }] if names.contains("number 3")));
         check("a.tsv", "1\tone\n2\ttwo\n", "1", "1|2");
     }
 
@@ -152,7 +152,7 @@ mod delimited {
             (names, texts.all()),
             (vec!["Ann", "Ann (2)", "t.csv, row 5"], "yes\npleasenomaybe".to_owned())
         );
-        assert_eq!(texts.notes, [Note::HtmlInCells { count: 1 }, Note::RowsWithoutText { empty: 1 }]);
+        assert_eq!(texts.notes, [Remark::HtmlInCells { count: 1 }, Remark::RowsWithoutText { empty: 1 }]);
         assert_eq!(fields("t.csv", table, "answer"), ["Year=1990 name=Ann", "Year=1991 name=Ann", ""]);
         let read = |table: &str| extract("t.csv", table, "text", true, None);
         assert!(matches!(read("text,year\n,1990\n"), Err(Refusal::EmptyColumn)));
@@ -206,7 +206,7 @@ mod nested {
     fn a_path_tells_columns_with_the_same_key_apart() {
         let posts = r#"[{"user": {"text": "cook"}, "post": {"text": "late"}}]"#;
         assert_eq!(check("a.json", posts, "post.text", "late"), []);
-        assert!(matches!(check("a.json", posts, "text", "cook|late")[..], [Note::SeveralColumns { .. }]));
+        assert!(matches!(check("a.json", posts, "text", "cook|late")[..], [Remark::SeveralColumns { .. }]));
         check("a.json", r#"[{"text": "mine", "quoted": {"text": "theirs"}}]"#, "text", "mine");
     }
 
@@ -244,7 +244,7 @@ mod nested {
             assert_eq!(check(name, table, "Text", "upper"), []);
             assert_eq!(check(name, table, "text", "lower"), []);
             check(name, table, "2", "lower");
-            assert!(matches!(check(name, table, "TEXT", "upper|lower")[..], [Note::SeveralColumns { .. }]));
+            assert!(matches!(check(name, table, "TEXT", "upper|lower")[..], [Remark::SeveralColumns { .. }]));
         }
     }
 
@@ -299,7 +299,7 @@ mod nested {
         assert_eq!(fields("a.xml", "<all><a n='1'>x</a><a n='2'>y</a></all>", "a"), ["n=1", "n=2"]);
         assert!(matches!(
             check("a.xml", reviews, "", "Ann a bc d|e")[..],
-            [Note::Table, Note::Columns { .. }]
+            [Remark::Table, Remark::Columns { .. }]
         ));
         check(
             "a.xml",
@@ -332,7 +332,7 @@ mod nested {
                 "msgid \"\"\nmsgstr \"no\"\n\n# no\nmsgctxt \"no\"\nmsgid \"a\"\nmsgstr \"\"\n\"b\\n\"\n",
             ),
         ] {
-            assert!(matches!(check(name, file, "", "a")[..], [Note::OneColumn { .. }]));
+            assert!(matches!(check(name, file, "", "a")[..], [Remark::OneColumn { .. }]));
             check(name, file, "target", "b");
         }
         let tier = |about: &str, text: &str| {
@@ -399,7 +399,7 @@ mod documents {
             assert_eq!(fields(name, &file, "text"), ["id=1"]);
             let whole = extract(name, &file, "answer", false, None).unwrap();
             assert!(
-                matches!(&whole.notes[..], [Note::ColumnNotUsed { others, .. }] if others.ends_with("text")),
+                matches!(&whole.notes[..], [Remark::ColumnNotUsed { others, .. }] if others.ends_with("text")),
                 "{name}"
             );
             assert!(whole.all().starts_with("no"), "{name}");
@@ -408,19 +408,19 @@ mod documents {
 
     #[test]
     fn an_option_that_does_not_apply_is_reported() {
-        let unused = Note::ColumnNotUsed { name: "x".to_owned(), others: String::new() };
+        let unused = Remark::ColumnNotUsed { name: "x".to_owned(), others: String::new() };
         for (name, file) in [("a.txt", "a"), ("a.eml", "To: b\n\na"), ("a.xml", "<TEI><text>a</text></TEI>")]
         {
             assert_eq!(
                 extract(name, file, "x", true, Some("1")).unwrap().notes,
-                [unused.clone(), Note::SheetNotUsed]
+                [unused.clone(), Remark::SheetNotUsed]
             );
         }
-        assert_eq!(extract("a.csv", "x\na", "x", false, Some("1")).unwrap().notes, [Note::SheetNotUsed]);
+        assert_eq!(extract("a.csv", "x\na", "x", false, Some("1")).unwrap().notes, [Remark::SheetNotUsed]);
         let options = Options { encoding: Some(encoding_rs::KOI8_R), column: None };
         assert_eq!(
             crate::testing::collect("a.docx", &word("[a]"), options).unwrap().notes,
-            [Note::EncodingNotUsed]
+            [Remark::EncodingNotUsed]
         );
         assert!(refusal("a.csv", "id,answer\n1,yes\n", "x").ends_with("id, answer"));
         assert!(refusal("a.json", r#"{"id": 1, "by": {"name": 2}}"#, "x").ends_with("id, by.name"));
@@ -442,10 +442,10 @@ mod documents {
             ("xl/worksheets/3.xml", sheet("c")),
         ]);
         let notes = check("a.xlsx", &book, "text", "a|b");
-        let several = Note::SeveralSheets { names: "raw, clean".to_owned() };
+        let several = Remark::SeveralSheets { names: "raw, clean".to_owned() };
         assert_eq!(
             notes,
-            [several, Note::HiddenSheets { names: "old".to_owned() }, Note::HiddenRows { count: 1 }]
+            [several, Remark::HiddenSheets { names: "old".to_owned() }, Remark::HiddenRows { count: 1 }]
         );
         let on = |column, sheet| {
             extract("a.xlsx", &book, column, false, Some(sheet))
@@ -468,7 +468,7 @@ mod documents {
             "[as the long study of shows] {x = 1}",
         );
         let paper = "---\ntitle: no\n---\n# One {#sec-a}\n\na [see @no, p. 3; @no] `r no` b@c.org @fig-no.\n\n```{r}\nno\n```\n\n::: {.no}\n$no$ [d](no){.no}\n:::\n{{< no >}}";
-        assert_eq!(check("a.qmd", paper, "", "One a b@c.org . d"), [Note::Manuscript]);
+        assert_eq!(check("a.qmd", paper, "", "One a b@c.org . d"), [Remark::Manuscript]);
         assert!(matches!(
             check(
                 "a.txt",
@@ -476,7 +476,7 @@ mod documents {
                 "",
                 "The_DT sea_NN was_VBD calm_JJ again_RB ._."
             )[..],
-            [Note::Markup { .. }]
+            [Remark::Markup { .. }]
         ));
     }
 
@@ -490,7 +490,7 @@ mod documents {
         ]);
         assert_eq!(
             check("a.pptx", &talk, "", "shown"),
-            [Note::SpeakerNotes { count: 1 }, Note::HiddenSlides { count: 1 }]
+            [Remark::SpeakerNotes { count: 1 }, Remark::HiddenSlides { count: 1 }]
         );
         check("a.pptx", &talk, "notes", "said");
     }
@@ -576,13 +576,13 @@ mod chats {
                 "Owen: IMG-1.jpg (file attached)\nd <This message was edited>",
             ];
             let chat = chat.map(|line| format!("{stamp}{line}\r\n")).concat();
-            assert_eq!(check("a.txt", &chat, "message", "a: b c|d"), [Note::ChatNotices { count: 2 }]);
+            assert_eq!(check("a.txt", &chat, "message", "a: b c|d"), [Remark::ChatNotices { count: 2 }]);
             let first = &fields("a.txt", &chat, "message")[0];
             assert!(
                 first.starts_with(&format!("date={date} time=")) && first.ends_with("sender=Mira"),
                 "{first}"
             );
-            assert_eq!(extract("a.txt", &chat, "", false, None).unwrap().notes, [Note::Chat]);
+            assert_eq!(extract("a.txt", &chat, "", false, None).unwrap().notes, [Remark::Chat]);
         }
     }
 
@@ -641,7 +641,7 @@ mod chats {
         let zip = zip_of(&[("_chat.txt", chat.as_bytes()), ("1.jpg", b"\xFF\xD8\xFF\0")]);
         assert_eq!(
             check("a.zip", &zip, "message", "a"),
-            [Note::ChatNotices { count: 1 }, Note::Media { count: 1 }]
+            [Remark::ChatNotices { count: 1 }, Remark::Media { count: 1 }]
         );
         assert!(extract("a.zip", &zip, "", false, None).unwrap().refused.is_empty());
     }
@@ -675,7 +675,7 @@ mod chats {
         }
         assert_eq!(
             check("a.json", r#"["caf\u00c3\u00a9", "NESCAF\u00c9\u00ae"]"#, "", "café|NESCAFÉ®")[0],
-            Note::Repaired
+            Remark::Repaired
         );
     }
 }
@@ -692,7 +692,7 @@ fn a_preview_lists_the_annotations_of_a_corpus() {
         let text = preview(name, file);
         let found: Vec<_> = text.annotations.iter().map(|it| (&*it.name, &*it.start)).collect();
         assert_eq!(found, [(columns[0], "ferry leave"), (columns[1], "NOUN VERB")], "{name}");
-        assert_eq!((&*text.start, text.notes), ("Ferries left", vec![Note::Annotations.to_string()]));
+        assert_eq!((&*text.start, text.notes), ("Ferries left", vec![Remark::Annotations.to_string()]));
     }
 }
 
@@ -714,7 +714,7 @@ fn a_preview_finds_the_column_with_the_answers() {
     let [table] = &text.tables[..] else { panic!("{text:?}") };
     assert_eq!((text.is_table, table.records, table.rows.len(), table.text_column), (true, 3, 2, Some(3)));
     assert_eq!((table.columns[3].filled, table.columns[1].examples.len()), (2, 1));
-    assert_eq!(text.notes, [Note::HeaderRows { count: 1 }.to_string()]);
+    assert_eq!(text.notes, [Remark::HeaderRows { count: 1 }.to_string()]);
 
     let page = preview("a.html", "<p>Before<table><tr><td>a<td>a<tr><td>b<td>c d</table>");
     let names: Vec<&str> = page.tables[0].columns.iter().map(|column| column.name.as_str()).collect();

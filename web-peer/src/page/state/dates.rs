@@ -163,7 +163,7 @@ fn reading(order: DateOrder) -> &'static str {
     match order {
         DateOrder::DayFirst => "day first",
         DateOrder::MonthFirst => "month first",
-        _ => "year first",
+        DateOrder::YearFirst => "year first",
     }
 }
 

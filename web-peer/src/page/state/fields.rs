@@ -16,7 +16,7 @@ use questions::selection::{equality, quoted_equality};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::rc::Rc;
-use texts::internal::{TypeTally, is_code};
+use texts::{TypeTally, is_code};
 
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
 

@@ -7,7 +7,7 @@ use questions::fields::{Scale, compare_codes, number_of};
 use questions::selection::{Quoted, split};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
-use texts::internal::is_code;
+use texts::is_code;
 
 const AND: &str = " & ";
 

@@ -2,7 +2,7 @@
 
 use crate::readers::gutenberg;
 use crate::testing::Collected;
-use crate::{Note, Options, TextColumn, is_plain, read};
+use crate::{Options, Remark, TextColumn, is_plain, read};
 use base::limits;
 use std::io::Read as _;
 
@@ -20,7 +20,7 @@ fn records(texts: &Collected) -> String {
 }
 
 /// Also checks the file as Windows saves it. Returns its notes.
-fn check(name: &str, file: &str, expected: &str) -> Vec<Note> {
+fn check(name: &str, file: &str, expected: &str) -> Vec<Remark> {
     assert!(!is_plain(name, file.as_bytes()), "{file}");
     let wide: Vec<u8> =
         format!("\u{FEFF}{file}").replace('\n', "\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -57,7 +57,7 @@ fn a_play_is_a_text_and_a_table() {
     let play =
         tei("<div type='act' n='II'><div type='scene'><sp who='#ann'><speaker>ANN.</speaker><l>Come</l>\
         <stage>waves</stage><l>in</l></sp><sp who='#ben'><p>No</p></sp></div></div>");
-    assert_eq!(check("a.xml", &play, "ANN.|Come|waves|in|No"), [Note::Play]);
+    assert_eq!(check("a.xml", &play, "ANN.|Come|waves|in|No"), [Remark::Play]);
     assert_eq!(column("a.xml", &play, "speech"), "Come in|No");
     let rows = extract("a.xml", play.as_bytes(), Some("speech"), true).unwrap();
     let fields: Vec<_> = rows.fields[0].iter().map(|(name, value)| format!("{name}={value}")).collect();
@@ -103,7 +103,7 @@ fn every_table_has_columns_by_name_and_number() {
         ("a.json", r#"[{"year": 1, "text": "a\nb"}]"#, "1|a b"),
     ] {
         assert!(
-            matches!(&check(name, file, whole)[..], [Note::Table, Note::Columns { names }] if names.ends_with(", text"))
+            matches!(&check(name, file, whole)[..], [Remark::Table, Remark::Columns { names }] if names.ends_with(", text"))
         );
         assert_eq!([column(name, file, "text"), column(name, file, "2")], ["a b"; 2], "{file}");
         assert!(column(name, file, "3").contains("no column"), "{file}");
@@ -117,13 +117,13 @@ fn json_and_notebooks_are_decoded() {
     check("a", r#"{"a": ["fr\u00fch \ud83d\ude00\ud83d", null, {"b": NaN}], "c": "true"}"#, "früh 😀|true");
     let notebook =
         r#"{"cells": [{"cell_type": "markdown", "source": ["*a* $x$\n", "b"]}, {"cell_type": "code"}]}"#;
-    assert_eq!(check("a.ipynb", notebook, "a b"), [Note::NotebookCode]);
+    assert_eq!(check("a.ipynb", notebook, "a b"), [Remark::NotebookCode]);
 }
 
 #[test]
 fn annotated_corpora_give_their_words() {
     let conllu = "#\n1-2 zum _ _ _ _ _ _ _ _\n1 zu zu\n2 dem der\n2.1 no no\n3 Tor Tor _ _ _ _ _ _ SpaceAfter=No\n4 . .\n".replace(' ', "\t");
-    assert_eq!(check("a", &conllu, "zum Tor."), [Note::Annotations]);
+    assert_eq!(check("a", &conllu, "zum Tor."), [Remark::Annotations]);
     assert_eq!(column("a", &conllu, "lemma"), "zu der Tor .");
     let vertical = "<doc>\n<s>\nis\tbe\n<g/>\nn't\tnot\n</s>\n</doc>\n<doc>\nR&amp;D\tx\n";
     check("a.txt", vertical, "isn't|R&D");
@@ -141,7 +141,7 @@ fn subtitles_are_split_where_the_speaker_changes() {
         check(name, file, "we sell it|- no");
     }
     check("a", "WEBVTT\n\n0:1 --> 0:2\n<v A>Yes.\n\nid\n0:2 --> 0:3\n<v A>so\n<v B>no", "Yes. so|no");
-    assert_eq!(check("a.srt", "just words", "just words"), [Note::NoTimings]);
+    assert_eq!(check("a.srt", "just words", "just words"), [Remark::NoTimings]);
 }
 
 #[test]
@@ -178,7 +178,7 @@ fn latex_gives_its_prose() {
     );
     check("a.tex", r"\fancyhead[L]{no}\section{\texorpdfstring{Tea}{Tea}}", "Tea");
     let paper = r#"\documentclass[ngerman]{no}\def\x{Ann}\title{T}\foo{no}\begin{document}\x{} fr"uh\end{document}no"#;
-    assert_eq!(check("a", paper, "T Ann früh"), [Note::Latex]);
+    assert_eq!(check("a", paper, "T Ann früh"), [Remark::Latex]);
 }
 
 #[test]
@@ -197,7 +197,7 @@ fn pages_and_notes_yield_their_displayed_text() {
 fn gutenbergs_licence_is_left_out_wherever_a_read_ends() {
     let book = "no\n*** START OF THE PROJECT GUTENBERG EBOOK A\nB ***\nyes\n***END OF THIS PROJECT GUTENBERG EBOOK***";
     let licence = "n".repeat(gutenberg::LICENCE_BYTES_MAX);
-    assert_eq!(check("a.txt", &format!("{book}{licence}"), "yes"), [Note::GutenbergLicence]);
+    assert_eq!(check("a.txt", &format!("{book}{licence}"), "yes"), [Remark::GutenbergLicence]);
     check("a.txt", &format!("{book}{licence}n"), &format!("yes {licence}n"));
     check("a.html", &format!("<pre>{book} no"), "yes");
     assert_eq!(check("a.txt", "On Project Gutenberg", "On Project Gutenberg"), []);
@@ -211,9 +211,9 @@ fn gutenbergs_licence_is_left_out_wherever_a_read_ends() {
 
 #[test]
 fn only_files_without_markup_are_plain() {
-    assert_eq!(check("a.rst", "text", "text"), [Note::Markup { name: "reStructuredText" }]);
-    assert_eq!(check("a.1", ".TH A", ".TH A"), [Note::Markup { name: "troff" }]);
-    assert_eq!(check("a.html", "<p>…", "…"), [Note::NoWords]);
+    assert_eq!(check("a.rst", "text", "text"), [Remark::Markup { name: "reStructuredText" }]);
+    assert_eq!(check("a.1", ".TH A", ".TH A"), [Remark::Markup { name: "troff" }]);
+    assert_eq!(check("a.html", "<p>…", "…"), [Remark::NoWords]);
     assert!(!is_plain("a.txt", b"\x1B$B$O\x1B(B"));
     for text in ["From: Ann\nSubject: tea\n\nHi", "From here on", "[1] A note", "<Ann> hi", "the\t5\nof\t3\n"]
     {

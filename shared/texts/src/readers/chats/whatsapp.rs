@@ -1,6 +1,6 @@
 //! WhatsApp's text files, in any language: `03/04/2026, 09:12 - Mira: Hi` on Android, `[03.04.26, 09:12:00] Mira: Hi` on iOS.
 
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::records::Records;
 
 /// Some languages have words for "at" and "in the afternoon" in a time.
@@ -200,7 +200,7 @@ pub fn read(text: &str, records: &mut Records<'_>) -> Result<(), Refusal> {
         records
             .record(number, &[&date, stamp.time, sender.trim_start_matches(['~', ' ', '\u{202F}']), &said])?;
     }
-    (notices > 0).then(|| records.note(Note::ChatNotices { count: notices }));
+    (notices > 0).then(|| records.note(Remark::ChatNotices { count: notices }));
     Ok(())
 }
 

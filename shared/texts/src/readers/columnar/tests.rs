@@ -2,7 +2,7 @@
 
 use crate::detection::share::tests::shares;
 use crate::records::tests::{check, extract, fields, refusal};
-use crate::{Extraction, Frame, Note, Options, ReadAt, ReadEvent, Refusal, Source, TextColumn, Workers};
+use crate::{Extraction, Frame, Options, ReadAt, ReadEvent, Refusal, Remark, Source, TextColumn, Workers};
 use arrow_array::builder::{ListViewBuilder, MapBuilder, StringBuilder};
 use arrow_array::types::Int32Type as Int32;
 use arrow_array::{
@@ -70,7 +70,7 @@ fn parquet_and_arrow_are_tables() {
         assert_eq!([check("a", &file, "text", "a b|c"), check("a", &file, "2", "a b|c")], [[], []]);
         assert_eq!(
             check("a", &file, "", "7|a b|7|c"),
-            [Note::Table, Note::Columns { names: "id, text".to_owned() }]
+            [Remark::Table, Remark::Columns { names: "id, text".to_owned() }]
         );
         assert_eq!(fields("a", &file, "text"), ["id=7"; 2]);
         assert!(refusal("a", &file, "x").ends_with("id, text"));

@@ -2,7 +2,7 @@
 
 use super::{Escapes, LITERAL_BYTES_MAX, data_frames, flat, is_in_literal, is_literal, repair};
 use crate::input::refusal::unwrapped;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::records::{BLOCK_BYTES, Records, Tree, Value};
 use base::limits;
 use std::io::{self, BufRead, Read};
@@ -249,7 +249,7 @@ impl<R: BufRead> Parser<'_, '_, R> {
         let mut text =
             String::from_utf8(bytes).unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into());
         if escapes.has_bytes && repair(&mut text) {
-            self.tree.records.note(Note::Repaired);
+            self.tree.records.note(Remark::Repaired);
         }
         Ok(text)
     }

@@ -1,7 +1,7 @@
 //! Extracts all decoded strings and numbers, without the keys. This is a lexer, so a value of any size is streamed.
 
 use crate::input::decode::Decoded;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::records::writer::TextWriter;
 use base::limits;
 use std::io::{self, Read};
@@ -38,7 +38,7 @@ pub fn read(
     text: &mut Decoded<'_, impl Read>,
     is_named: bool,
     out: &mut TextWriter<'_>,
-) -> Result<Option<Note>, Refusal> {
+) -> Result<Option<Remark>, Refusal> {
     let mut lexer = Lexer { may_be_cut: !is_named, ..Lexer::default() };
     while let Some(piece) = text.next()? {
         for letter in String::from_utf8_lossy(piece).chars() {
@@ -51,7 +51,7 @@ pub fn read(
     lexer.take('\n', out)?;
     if !is_named || lexer.state == State::Outside && lexer.open.is_empty() {
         lexer.end_value(out)?;
-        Ok(lexer.is_repaired.then_some(Note::Repaired))
+        Ok(lexer.is_repaired.then_some(Remark::Repaired))
     } else {
         Err(Refusal::damaged("JSON file", "a quote or bracket is never closed"))
     }

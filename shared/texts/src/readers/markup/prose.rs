@@ -7,7 +7,7 @@ use super::Document;
 use super::dialect::{Dialect, Role};
 use super::parser::{Element, Node, Parser};
 use crate::input::decode::Decoded;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::readers::html;
 use crate::readers::script::Script;
 use crate::records::writer::TextWriter;
@@ -68,7 +68,7 @@ struct Prose<'a> {
     /// The last text, held back since its final hyphen may have to be removed.
     last: String,
     gap: Gap,
-    note: Option<Note>,
+    note: Option<Remark>,
     /// The annotation that takes the place of each word.
     attribute: Option<&'a Name>,
     sample: &'a [u8],
@@ -100,8 +100,8 @@ pub fn read(
     Document { mut parser, root, dialect, sample, .. }: Document<'_>,
     attribute: Option<&Name>,
     out: &mut dyn Outline,
-) -> Result<Option<Note>, Refusal> {
-    let note = (dialect == Dialect::Wiki).then_some(Note::Markup { name: "wiki markup" });
+) -> Result<Option<Remark>, Refusal> {
+    let note = (dialect == Dialect::Wiki).then_some(Remark::Markup { name: "wiki markup" });
     let open = vec![OpenElement::new(root.name, Role::Record, None)];
     let mut prose = Prose {
         dialect,
@@ -171,7 +171,7 @@ impl Prose<'_> {
                 self.gap = Gap::Joined
             }
             "lb" | "pb" | "cb" => self.gap = self.gap.max(Gap::LineEnd),
-            "sp" | "speech" if is_tei => self.note = Some(Note::Play),
+            "sp" | "speech" if is_tei => self.note = Some(Remark::Play),
             // ALTO, the output of text recognition, has its words in attributes.
             "string" if has("CONTENT") && element.attribute("SUBS_TYPE").as_deref() != Some("HypPart2") => {
                 self.gap = Gap::Space;

@@ -2,7 +2,7 @@
 
 use super::dialect::{Dialect, Role};
 use super::parser::{Element, Node, Parser};
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::records::preview::{Column, Table};
 use crate::records::{Members, Records, Tree, Value};
 use quick_xml::escape::unescape;
@@ -114,7 +114,7 @@ fn add(children: &mut Members, positions: &mut BTreeMap<String, usize>, name: St
 }
 
 /// The warnings for a file whose main table is this, unless it looks like the paragraphs or sections of a document.
-pub fn table_notes(table: &Table) -> Option<Vec<Note>> {
+pub fn table_notes(table: &Table) -> Option<Vec<Remark>> {
     let is_usual = |column: &&Column| column.filled * 2 >= table.records;
     let is_paragraph = table.name.ends_with(&table.columns.get(table.text_column?)?.name);
     let is_records = table.records > 1

@@ -1,6 +1,6 @@
 //! The same two articles as each vendor exports them. `|` stands for a record boundary.
 
-use crate::Note;
+use crate::Remark;
 use crate::records::tests::{check, fields};
 
 const EXPORTS: [&str; 4] = [
@@ -24,7 +24,7 @@ fn each_export_is_a_table_of_articles_as_plain_text_and_as_a_document() {
     for export in EXPORTS {
         let page = export.lines().map(|line| format!("<p>{line}</p>")).collect::<String>();
         for (name, file) in [("a.txt", export), ("a.html", &page)] {
-            assert!(matches!(check(name, file, "", BODIES)[..], [Note::OneColumn { .. }]));
+            assert!(matches!(check(name, file, "", BODIES)[..], [Remark::OneColumn { .. }]));
             check(name, file, "text", BODIES);
             check(name, file, "title", "Ferries|Piers");
 
@@ -77,6 +77,6 @@ fn a_body_is_found_before_the_fields_after_a_mark_and_without_a_length() {
         3 of 4 DOCUMENTS\nThe Post\nMay 3, 2020\nFog\nSECTION: News\nIt stays.\nLANGUAGE: ENGLISH\n\
         4 of 4 DOCUMENTS\nThe Post\nMay 4, 2020\nA picture\nSECTION: News\nLANGUAGE: ENGLISH\n";
     let notes = check("a.txt", export, "", "They run. At 9.|They rot.|It stays.");
-    assert!(notes.contains(&Note::RowsWithoutText { empty: 1 }), "{notes:?}");
+    assert!(notes.contains(&Remark::RowsWithoutText { empty: 1 }), "{notes:?}");
     check("a.txt", export, "title", "Ferries|Piers|Fog|A picture");
 }

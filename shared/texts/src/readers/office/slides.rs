@@ -1,7 +1,7 @@
 //! Reader for PowerPoint (.pptx), and for DrawingML text in general, which SmartArt also uses.
 
 use super::imports::Imports;
-use crate::input::{Note, Refusal};
+use crate::input::{Refusal, Remark};
 use crate::readers::package::{Package, path};
 use crate::readers::script::Script;
 use crate::readers::xml::{self, Role};
@@ -14,15 +14,15 @@ use std::io::Read;
 const WHAT: &str = "presentation";
 
 /// Reads the slides of a .pptx file in numerical order, without speaker notes.
-pub fn slides(package: &mut Package, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+pub fn slides(package: &mut Package, out: &mut TextWriter<'_>) -> Result<Vec<Remark>, Refusal> {
     let (mut hidden, mut with_notes) = (0, 0);
     for part in parts(package) {
         hidden += usize::from(slide(package, &part, out)?);
         with_notes += usize::from(!speaker_notes(package, &part)?.trim().is_empty());
     }
     let notes = [
-        (with_notes, Note::SpeakerNotes { count: with_notes }),
-        (hidden, Note::HiddenSlides { count: hidden }),
+        (with_notes, Remark::SpeakerNotes { count: with_notes }),
+        (hidden, Remark::HiddenSlides { count: hidden }),
     ];
     Ok(notes.into_iter().filter(|(count, _)| *count > 0).map(|(_, note)| note).collect())
 }

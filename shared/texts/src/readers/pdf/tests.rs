@@ -15,7 +15,7 @@ fn extract(
     annotations: &str,
     extra: &str,
     pages: &[String],
-) -> Result<(String, Vec<Note>), Refusal> {
+) -> Result<(String, Vec<Remark>), Refusal> {
     let text = read(document(font, annotations, extra, pages), &Budget::default())?;
     Ok((text_of(|out| text.write(out).map(drop))?, text.notes))
 }
@@ -56,7 +56,7 @@ fn text(drawn: &str) -> String {
 }
 
 /// Reads one line in a font. `shown` is the operand of `TJ`.
-fn in_font(font: &str, extra: &str, shown: &str) -> (String, Vec<Note>) {
+fn in_font(font: &str, extra: &str, shown: &str) -> (String, Vec<Remark>) {
     extract(font, "", extra, &[format!("BT /F 12 Tf 50 400 Td [{shown}] TJ ET")]).unwrap()
 }
 
@@ -223,7 +223,7 @@ fn composite_fonts_are_read_without_a_map_of_their_own() {
 #[test]
 fn text_in_the_wrong_encoding_gets_a_note() {
     let font = format!("{HELVETICA}/Encoding/WinAnsiEncoding");
-    assert_eq!(in_font(&font, "null", "<EFF0E8E2E5F2>").1, [Note::UnknownLetters { percent: 100 }]);
+    assert_eq!(in_font(&font, "null", "<EFF0E8E2E5F2>").1, [Remark::UnknownLetters { percent: 100 }]);
     assert_eq!(in_font(&font, "null", r"(cr\351\351 \340 \253\311vry\273)").1, []);
 }
 
@@ -326,7 +326,7 @@ fn raised_letters_are_separate_unless_they_end_an_abbreviation() {
 #[test]
 fn a_few_unknown_letters_get_a_note_if_they_break_words() {
     let note = |word| unknown::note(["bread"; 99].into_iter().chain([word]));
-    assert_eq!(note("de�ned"), Some(Note::UnknownLetters { percent: 1 }));
+    assert_eq!(note("de�ned"), Some(Remark::UnknownLetters { percent: 1 }));
     assert_eq!([note("�item"), note("x�y")], [None, None]);
 }
 

@@ -3,7 +3,7 @@
 //! Some fonts give no character for a glyph. Others give a wrong one: they claim a Western encoding for Cyrillic or
 //! Chinese, or use private characters. The result is long runs of characters that no language strings together.
 
-use crate::input::{Fraction, Note};
+use crate::input::{Fraction, Remark};
 
 /// Of the letters. Bullets and the signs of formulas are often unknown, and are not worth a note.
 const UNKNOWN_MAX: Fraction = Fraction(1, 50);
@@ -14,7 +14,7 @@ const GARBLED_MIN: usize = 6;
 
 /// Returns a warning if more than 2% of the characters are unknown or garbled, or if unknown ones break more than
 /// 0.5% of the words, as ligatures and accents do.
-pub fn note<'a>(lines: impl Iterator<Item = &'a str>) -> Option<Note> {
+pub fn note<'a>(lines: impl Iterator<Item = &'a str>) -> Option<Remark> {
     let is_suspect = |letter: &char| matches!(letter, '¡'..='ÿ' | '\u{E000}'..='\u{F8FF}' | '\u{F0000}'..);
     let (mut all, mut unknown) = (0_u64, 0);
     let (mut words, mut broken) = (0_u64, 0);
@@ -33,7 +33,7 @@ pub fn note<'a>(lines: impl Iterator<Item = &'a str>) -> Option<Note> {
     }
     (UNKNOWN_MAX.is_exceeded(unknown as usize, all as usize)
         || BROKEN_MAX.is_exceeded(broken as usize, words as usize))
-    .then(|| Note::UnknownLetters { percent: (unknown * 100 / all).max(1) as usize })
+    .then(|| Remark::UnknownLetters { percent: (unknown * 100 / all).max(1) as usize })
 }
 
 /// Whether an unknown or private character is inside a word, rather than a bullet or a symbol between two variables.

@@ -1,7 +1,7 @@
 //! Tests on workbooks built in memory.
 
 use crate::testing::{Collected, collect, compound_of, zip_of};
-use crate::{Note, Options, Refusal, TextColumn};
+use crate::{Options, Refusal, Remark, TextColumn};
 use base::limits;
 
 fn read(file: &[u8], column: Option<&str>, by_row: bool) -> Result<Collected, Refusal> {
@@ -63,7 +63,7 @@ fn all_formats_give_the_same_texts() {
     for file in [xlsx(&[("xl/worksheets/sheet1.xml", sheet)]), ods(rows), xls(6, &settings, &cells)] {
         let whole = read(&file, None, false).unwrap();
         assert_eq!(whole.all(), "text\x0B\t\tday\x0B\t\na\nж\x0B\t1.5\x0B\t2021-01-01\x0B\t\n");
-        assert_eq!(whole.notes, [Note::Table, Note::Columns { names: "text, day".to_owned() }]);
+        assert_eq!(whole.notes, [Remark::Table, Remark::Columns { names: "text, day".to_owned() }]);
         assert_eq!(crate::rows(&whole.all()).unwrap()[0], ["text", "", "day", ""]);
         assert_eq!(read(&file, Some("day"), false).unwrap().all().trim(), "2021-01-01");
         let rows = read(&file, Some("text"), true).unwrap();

@@ -1,7 +1,7 @@
 //! The same two articles as each database exports them. `|` stands for a record boundary.
 
 use crate::records::tests::{check, extract, fields, preview, refusal};
-use crate::{Note, Options, Refusal, is_plain};
+use crate::{Options, Refusal, Remark, is_plain};
 use std::io::Read as _;
 
 const EXPORTS: [(&str, &str); 6] = [
@@ -45,7 +45,7 @@ fn each_export_is_a_table_under_any_name() {
         for file in [export.as_bytes(), &wide] {
             assert!(!is_plain("a.txt", file));
             assert!(
-                matches!(&check("a.txt", file, "", ABSTRACTS)[..], [Note::OneColumn { name, .. }] if name == tag)
+                matches!(&check("a.txt", file, "", ABSTRACTS)[..], [Remark::OneColumn { name, .. }] if name == tag)
             );
             check("a.txt", file, tag, ABSTRACTS);
             check("a.txt", file, "abstract", ABSTRACTS);
@@ -68,7 +68,7 @@ fn records_without_an_abstract_are_reported_and_without_any_the_titles_count() {
     for by_row in [false, true] {
         assert_eq!(
             extract("a.ris", &mixed, "AB", by_row, None).unwrap().notes,
-            [Note::RowsWithoutText { empty: 1 }]
+            [Remark::RowsWithoutText { empty: 1 }]
         );
     }
 }

@@ -3,7 +3,7 @@
 use crate::input::Labels;
 use crate::records::tests::{check, extract, fields, preview, records};
 use crate::testing::{Collected, zip_of};
-use crate::{Extraction, Genre, Note, Remark, is_plain};
+use crate::{Extraction, Genre, Remark, is_plain};
 
 const TURNS: [(&str, &str); 4] = [
     ("Mira Holt", "Why this island?"),
@@ -53,7 +53,7 @@ fn every_layout_gives_the_speech_and_its_speakers_in_every_kind_of_file() {
         "00:00:T ~\nS",
     ] {
         for (name, file) in files(&format!("Island life\nNarrator: Jon Reed\n{}", interview(layout))) {
-            assert_eq!(check(name, &file, "", SPEECH), [Note::Transcript], "{layout} in {name}");
+            assert_eq!(check(name, &file, "", SPEECH), [Remark::Transcript], "{layout} in {name}");
             check(name, &file, "text", SPEECH);
             let speakers: Vec<_> =
                 fields(name, &file, "text").iter().map(|it| it.contains("speaker=Mira Holt")).collect();
@@ -136,7 +136,7 @@ fn a_play_keeps_its_names_unless_the_speech_is_asked_for() {
     let play: String = (0..40).map(|turn| format!("LORD {}: Who comes?\n", turn % 20)).collect();
     for (name, file) in files(&play) {
         let whole = extract(name, &file, "", false, None).unwrap();
-        assert_eq!((whole.all().matches("LORD").count(), whole.notes), (40, vec![Note::Play]), "{name}");
+        assert_eq!((whole.all().matches("LORD").count(), whole.notes), (40, vec![Remark::Play]), "{name}");
         check(name, &file, "speech", &["Who comes?"; 40].join("|"));
     }
 }
@@ -153,7 +153,7 @@ fn a_preview_shows_the_turns_and_another_column_is_reported() {
         assert!(
             check(name, &file, "answer", SPEECH)
                 .iter()
-                .any(|note| matches!(note, Note::ColumnNotUsed { .. }))
+                .any(|note| matches!(note, Remark::ColumnNotUsed { .. }))
         );
     }
 }

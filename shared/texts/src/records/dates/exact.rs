@@ -6,7 +6,6 @@ use super::{DAY_SECONDS, Interval, Spelling};
 
 /// A date with what an [`Interval`] leaves out.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Date {
     /// In whole seconds, and without a zone.
     pub interval: Interval,
@@ -24,7 +23,6 @@ pub struct Date {
 
 /// Why the year of a date may be wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Doubt {
     /// Excel writes both 14 November and November 2014 as `14-Nov`.
     MayBeDay,

@@ -22,7 +22,6 @@ pub fn is_code(value: &str) -> bool {
 
 /// Whether a field has codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Codes<'a> {
     /// It has numbers, dates or words.
     No,
