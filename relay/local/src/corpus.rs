@@ -111,7 +111,7 @@ fn for_each_segment(
         let done = files.for_each_piece(input, pieces, Claim::SINGLE, |index, bytes| {
             cut(index, bytes)?.iter().try_for_each(search)
         });
-        if done.is_err() || !pieces.were_utf_8() {
+        if done.is_err() {
             order.lock().1 = None;
             turn.notify_all();
         }

@@ -147,10 +147,6 @@ fn count_text(
         })
     };
     on_threads(counters, count).into_iter().collect::<Result<(), _>>()?;
-    if !pieces.were_utf_8() {
-        // Pieces are missing, so the merger cannot finish. The caller reads the file again in another encoding.
-        return Err(Error::failed(format!("{} is not UTF-8", input.name())));
-    }
     Ok(merger.into_inner())
 }
 
@@ -162,6 +158,7 @@ mod tests {
     use base::read_buffer::READ_BYTES;
     use std::num::NonZeroUsize;
     use std::ops::ControlFlow;
+    use texts::HEAD_BYTES;
     use words::count_all;
 
     fn count_texts(mode: Mode, texts: &[&[u8]], threads: usize) -> Table {
@@ -200,6 +197,7 @@ mod tests {
     #[test]
     fn a_text_that_cannot_be_counted_ends_the_count() {
         let text = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(text.path(), [b'x'; HEAD_BYTES]).unwrap();
         text.as_file().set_len(OPEN_EDGE_BYTES_MAX as u64 + 16 * READ_BYTES as u64).unwrap();
         let input = Input::file(text.path().to_owned());
         let (ended, has_ended) = std::sync::mpsc::channel();

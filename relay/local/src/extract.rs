@@ -42,8 +42,8 @@ struct InputResults<T> {
 }
 
 impl<T> InputResults<T> {
-    fn one(input: &Input, made: T, notes: Vec<texts::Remark>) -> InputResults<T> {
-        let about = About { metadata: Metadata { notes, ..Metadata::default() }, ..About::default() };
+    fn one(input: &Input, made: T, metadata: Metadata) -> InputResults<T> {
+        let about = About { metadata, kind: None };
         InputResults { made: vec![(input.name().to_owned(), about, made)], refused: Vec::new() }
     }
 }
@@ -273,17 +273,22 @@ fn extract<M, T: Send>(
     // Starting a thread takes longer than counting a short text.
     let for_plain = if size.is_some_and(|bytes| bytes <= SHORT_BYTES as u64) { 1 } else { threads };
     let Some(options) = options else {
-        return Ok(InputResults::one(input, end(0, make(&Pieces::of(input)?, for_plain)?), Vec::new()));
+        return Ok(InputResults::one(
+            input,
+            end(0, make(&Pieces::of(input)?, for_plain)?),
+            Metadata::default(),
+        ));
     };
-    // The fast path: all threads can read plain UTF-8 in parallel.
+    // The fast path: all threads can read plain text in parallel.
     if options.is_default()
-        && let Some((pieces, notes)) = Pieces::of_utf_8(input, size)?
+        && let Some((pieces, mut notes)) = Pieces::of_plain_text(input, size)?
     {
-        let made = make(&pieces, for_plain);
-        if pieces.were_utf_8() {
-            return Ok(InputResults::one(input, end(0, made?), notes));
-        }
+        let made = end(0, make(&pieces, for_plain)?);
+        let encoding = pieces.encoding();
+        notes.extend(encoding.and_then(|found| found.remark()));
+        return Ok(InputResults::one(input, made, Metadata { encoding, notes, fields: Vec::new() }));
     }
+
     let events = Events::start(input, size, options, threads)?;
     let (helpers, queue) = (if events.is_simple() { 1 } else { threads }, Mutex::new((events, 0)));
     let work = |_| {

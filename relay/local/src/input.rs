@@ -2,6 +2,7 @@
 
 use crate::{Error, Fields, NamePattern};
 use base::ids::Hash;
+use base::read_buffer::READ_BYTES;
 use bytes::Bytes;
 use std::ffi::OsStr;
 use std::fmt;
@@ -151,8 +152,7 @@ impl Input {
     /// Opens it for extraction, given its [size](Input::size).
     pub(crate) fn source(&self, size: Option<u64>) -> Result<texts::Source, Error> {
         // Virtual files, as in /proc, report no length or a wrong one.
-        if let Some(bytes) =
-            size.filter(|bytes| *bytes > base::read_buffer::READ_BYTES as u64 || self.share != Share::ALL)
+        if let Some(bytes) = size.filter(|bytes| *bytes > READ_BYTES as u64 || self.share != Share::ALL)
             && let Some(file) = self.open_file()?
         {
             return Ok(texts::Source::File(Arc::new(OnDisk { file, bytes })));
@@ -232,6 +232,16 @@ impl Input {
 pub(crate) struct OnDisk {
     pub file: File,
     pub bytes: u64,
+}
+
+impl OnDisk {
+    /// Reads the piece with this index into `buffer`. It is empty after the end of the file.
+    pub fn read_piece<'a>(&self, index: u64, buffer: &'a mut [u8]) -> io::Result<&'a [u8]> {
+        let start = index.saturating_mul(READ_BYTES as u64);
+        let piece = &mut buffer[..self.bytes.saturating_sub(start).min(READ_BYTES as u64) as usize];
+        self.read_at(piece, start)?;
+        Ok(piece)
+    }
 }
 
 impl ReadAt for OnDisk {

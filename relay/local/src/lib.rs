@@ -6,6 +6,7 @@ mod ask;
 mod clock;
 mod corpus;
 mod count;
+mod decoding;
 mod error;
 mod events;
 mod extract;

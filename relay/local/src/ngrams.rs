@@ -163,10 +163,6 @@ fn collect_text(
         })
     };
     on_threads(&mut *counters, count).into_iter().collect::<Result<(), _>>()?;
-    if !pieces.were_utf_8() {
-        // The caller reads it again in another encoding.
-        return Ok(());
-    }
     merger.into_inner().close(&mut counters[0].1).map_err(uncountable)
 }
 
@@ -228,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_that_turns_out_to_be_no_utf_8_counts_once() {
+    fn phrases_continue_across_the_first_byte_of_a_legacy_encoding() {
         let text = ["one two three ".repeat(400_000).as_bytes(), b"caf\xe9 \xe0 la carte"].concat();
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), &text).unwrap();

@@ -1,16 +1,16 @@
-//! Hands out numbered pieces of an input to the counting threads, and validates UTF-8 on the way.
+//! Hands out numbered pieces of an input to the counting threads.
 
+use crate::decoding::Decoding;
 use crate::events::{End, Events, Next};
 use crate::input::OnDisk;
 use crate::{Error, Files, Input, read_at};
 use base::read_buffer::{READ_BYTES, ReadBuffer};
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
-use std::fs::File;
 use std::io::{self, Read};
 use std::ops::Range;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use texts::{HEAD_BYTES, ReadAt as _, Remark, WINDOW_BYTES, notes_if_plain};
+use std::sync::atomic::{AtomicU64, Ordering};
+use texts::{DetectedEncoding, HEAD_BYTES, Remark, continues_utf_8, notes_if_plain};
 
 /// A longer piece of an extracted text is shared between threads.
 pub const PIECE_BYTES_MAX: usize = 4 * READ_BYTES;
@@ -21,7 +21,8 @@ pub enum Pieces {
     File {
         file: OnDisk,
         next: AtomicU64,
-        utf_8: Utf8,
+        /// `None` takes the bytes as they are.
+        decoding: Option<Decoding>,
     },
     Stream(Mutex<Stream>),
     Extracted(Mutex<Extracted>),
@@ -42,6 +43,7 @@ pub struct Extracted {
 pub struct Buffer {
     /// Allocated on first use, since clearing it takes longer than counting a short text.
     read: Option<Box<ReadBuffer>>,
+    transcoded: Vec<u8>,
     piece: Bytes,
 }
 
@@ -85,48 +87,35 @@ impl Claim {
     }
 }
 
-/// Checks the assumption that a file is UTF-8. As in encoding detection, only the window after the first non-ASCII byte
-/// decides; later invalid bytes count as damage.
-pub struct Utf8 {
-    is_wanted: bool,
-    is_broken: AtomicBool,
-    /// The lowest index of a non-ASCII piece seen so far.
-    first: AtomicU64,
-}
-
-const DECIDING_PIECES: u64 = (WINDOW_BYTES / READ_BYTES) as u64;
-
 impl Pieces {
-    /// Opens a file that looks like plain UTF-8. Confirm with [`Pieces::were_utf_8`] after reading it.
-    pub fn of_utf_8(input: &Input, size: Option<u64>) -> Result<Option<(Pieces, Vec<Remark>)>, Error> {
-        if let Some(bytes) = size
-            && let Some(mut file) = input.open_file()?
-        {
-            let failure = |error| Error::input(input.name(), &error);
-            if bytes <= READ_BYTES as u64 {
-                let mut text = Vec::with_capacity(bytes as usize + 1);
-                // Without `take`, this would ask the system for the size and the position again.
-                file.by_ref().take(u64::MAX).read_to_end(&mut text).map_err(failure)?;
-                let head = &text[..text.len().min(HEAD_BYTES)];
-                let notes = notes_if_plain(input.name(), head).filter(|_| str::from_utf8(&text).is_ok());
-                return Ok(notes.map(|notes| (Pieces::of_bytes(text.into()), notes)));
-            }
-            let mut head = [0; HEAD_BYTES];
-            read_at::exact(&file, &mut head, 0).map_err(failure)?;
-            let pieces = Pieces::File {
-                file: OnDisk { file, bytes },
-                next: AtomicU64::new(0),
-                utf_8: Utf8::new(true),
-            };
-            return Ok(notes_if_plain(input.name(), &head).map(|notes| (pieces, notes)));
+    /// Opens a file that needs no reader, and returns it with its warnings.
+    pub fn of_plain_text(input: &Input, size: Option<u64>) -> Result<Option<(Pieces, Vec<Remark>)>, Error> {
+        let Some(bytes) = size else { return Ok(None) };
+        let Some(mut file) = input.open_file()? else { return Ok(None) };
+        let failure = |error| Error::input(input.name(), &error);
+
+        if bytes <= READ_BYTES as u64 {
+            let mut text = Vec::with_capacity(bytes as usize + 1);
+            // Without `take`, this would ask the system for the size and the position again.
+            file.by_ref().take(u64::MAX).read_to_end(&mut text).map_err(failure)?;
+            let head = &text[..text.len().min(HEAD_BYTES)];
+            let notes = notes_if_plain(input.name(), head).filter(|_| continues_utf_8(&[], &text, true));
+            return Ok(notes.map(|notes| (Pieces::of_bytes(text.into()), notes)));
         }
-        Ok(None)
+
+        let mut head = [0; HEAD_BYTES];
+        read_at::exact(&file, &mut head, 0).map_err(failure)?;
+        let Some(notes) = notes_if_plain(input.name(), &head) else { return Ok(None) };
+        let file = OnDisk { file, bytes };
+        let decoding = Some(Decoding::new(&file));
+        Ok(Some((Pieces::File { file, next: AtomicU64::new(0), decoding }, notes)))
     }
 
-    pub fn were_utf_8(&self) -> bool {
+    /// The encoding of a file that has been decoded here, rather than by a reader.
+    pub fn encoding(&self) -> Option<DetectedEncoding> {
         match self {
-            Pieces::File { utf_8, .. } => !utf_8.is_broken.load(Ordering::Relaxed),
-            Pieces::Stream(_) | Pieces::Extracted(_) => true,
+            Pieces::File { decoding, .. } => decoding.as_ref()?.found(),
+            Pieces::Stream(_) | Pieces::Extracted(_) => None,
         }
     }
 
@@ -139,7 +128,7 @@ impl Pieces {
                 return Ok(Pieces::File {
                     file: OnDisk { file, bytes },
                     next: AtomicU64::new(0),
-                    utf_8: Utf8::new(false),
+                    decoding: None,
                 });
             }
             return Ok(Pieces::stream(Box::new(file)));
@@ -178,16 +167,23 @@ impl Pieces {
         buffer: &'a mut Buffer,
     ) -> io::Result<Option<(u64, &'a [u8])>> {
         match self {
-            Pieces::File { file: on_disk @ OnDisk { file, bytes }, next, utf_8 } => {
-                let index = claim.take(next, bytes.div_ceil(READ_BYTES as u64));
-                let start = index.saturating_mul(READ_BYTES as u64);
-                let piece = &mut buffer.room()[..bytes.saturating_sub(start).min(READ_BYTES as u64) as usize];
-                on_disk.read_at(piece, start)?;
-                if !utf_8.allows(file, index, piece)? {
-                    self.end();
-                    return Ok(None);
+            Pieces::File { file, next, decoding } => {
+                let Buffer { read, transcoded, .. } = buffer;
+                let room = &mut read.get_or_insert_with(ReadBuffer::new)[..];
+                if !decoding.as_ref().is_some_and(Decoding::is_transcoding) {
+                    let index = claim.take(next, file.bytes.div_ceil(READ_BYTES as u64));
+                    let length = file.read_piece(index, room)?.len();
+                    if length == 0 {
+                        return Ok(None);
+                    }
+                    if decoding.as_ref().map_or(Ok(true), |it| it.accepts(file, index, &room[..length]))? {
+                        return Ok(Some((index, &room[..length])));
+                    }
                 }
-                Ok((!piece.is_empty()).then_some((index, piece)))
+
+                let index =
+                    decoding.as_ref().map_or(Ok(None), |it| it.transcode_next(file, room, transcoded))?;
+                Ok(index.map(|index| (index, &transcoded[..])))
             }
             Pieces::Stream(stream) => stream.lock().next(buffer.room()),
             Pieces::Extracted(text) => Ok(Extracted::next(text.lock()).map(|(index, piece)| {
@@ -200,7 +196,12 @@ impl Pieces {
     /// Stops handing out pieces, except those that are claimed already.
     pub fn end(&self) {
         match self {
-            Pieces::File { file, next, .. } => next.store(file.bytes, Ordering::Relaxed),
+            Pieces::File { file, next, decoding } => {
+                next.store(file.bytes, Ordering::Relaxed);
+                if let Some(decoding) = decoding {
+                    decoding.stop();
+                }
+            }
             Pieces::Stream(stream) => stream.lock().source = None,
             Pieces::Extracted(text) => text.lock().is_stopped = true,
         }
@@ -224,59 +225,8 @@ impl Files {
             }
             Ok(())
         };
-        let taken = take_all();
-        pieces.end();
-        taken
+        take_all().inspect_err(|_| pieces.end())
     }
-}
-
-impl Utf8 {
-    fn new(is_wanted: bool) -> Utf8 {
-        Utf8 { is_wanted, is_broken: AtomicBool::new(false), first: AtomicU64::new(u64::MAX) }
-    }
-
-    fn allows(&self, file: &File, index: u64, piece: &[u8]) -> io::Result<bool> {
-        let is_decided = || index.saturating_sub(self.first.load(Ordering::Relaxed)) > DECIDING_PIECES;
-        if !self.is_wanted || is_decided() || piece.is_ascii() {
-            return Ok(true);
-        }
-        self.first.fetch_min(index, Ordering::Relaxed);
-        let is_utf_8 = is_utf_8(file, index * READ_BYTES as u64, piece)?;
-        self.is_broken.fetch_or(!is_utf_8, Ordering::Relaxed);
-        Ok(is_utf_8)
-    }
-}
-
-/// Whether a piece is valid UTF-8, given that its first and last character may extend into its neighbours.
-fn is_utf_8(file: &File, start: u64, piece: &[u8]) -> io::Result<bool> {
-    let is_inner = |byte: &&u8| **byte & 0xC0 == 0x80;
-    let first = if start > 0 { piece.iter().take(3).take_while(is_inner).count() } else { 0 };
-    let tail = &piece[piece.len().saturating_sub(3).max(first)..];
-    let last = match str::from_utf8(tail) {
-        // The tail may start in the middle of a character.
-        Err(_) => tail.iter().rev().take_while(is_inner).count() + 1,
-        Ok(_) => 0,
-    };
-    let last =
-        if last > 0 && last <= tail.len() && is_cut_off(&tail[tail.len() - last..]) { last } else { 0 };
-    if str::from_utf8(&piece[first..piece.len() - last]).is_err() {
-        return Ok(false);
-    }
-    Ok((first == 0 || is_letter_across(file, start)?)
-        && (last == 0 || is_letter_across(file, start + piece.len() as u64)?))
-}
-
-/// Whether the bytes are the start of an incomplete character.
-fn is_cut_off(bytes: &[u8]) -> bool {
-    str::from_utf8(bytes).is_err_and(|error| error.valid_up_to() == 0 && error.error_len().is_none())
-}
-
-/// Whether a multi-byte character spans this offset.
-fn is_letter_across(file: &File, place: u64) -> io::Result<bool> {
-    let mut around = [0; 6];
-    let bytes = read_at::up_to(file, &mut around, place - 3)?;
-    let letter_from = |from: usize| around[from..bytes].utf8_chunks().next()?.valid().chars().next();
-    Ok((0..3).any(|from| letter_from(from).is_some_and(|letter| from + letter.len_utf8() > 3)))
 }
 
 impl Extracted {
@@ -319,40 +269,6 @@ impl Stream {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn letters_may_lie_across_pieces_and_broken_ones_are_found_there_too() {
-        let is_utf_8 = |text: &[u8]| {
-            let file = tempfile::NamedTempFile::new().unwrap();
-            std::fs::write(file.path(), text).unwrap();
-            let Some((pieces, _)) =
-                Pieces::of_utf_8(&Input::file(file.path().to_owned()), Some(text.len() as u64)).unwrap()
-            else {
-                return false;
-            };
-            let (mut buffer, mut bytes) = (Buffer::default(), 0);
-            while let Some((_, piece)) = pieces.next(&mut buffer).unwrap() {
-                bytes += piece.len();
-            }
-            assert!(bytes == text.len() || !pieces.were_utf_8());
-            pieces.were_utf_8()
-        };
-        for letter in ["é", "字", "🙂"] {
-            for before in READ_BYTES - 5..=READ_BYTES + 1 {
-                let text = ["x".repeat(before).as_bytes(), letter.as_bytes(), &[b'y'; READ_BYTES]].concat();
-                assert!(is_utf_8(&text), "{letter} after {before} bytes");
-                for broken in 0..letter.len() {
-                    let mut text = text.clone();
-                    text.remove(before + broken);
-                    assert!(!is_utf_8(&text), "{letter} after {before} bytes, without byte {broken}");
-                }
-            }
-        }
-        assert!(!is_utf_8(&[&[b'x'; READ_BYTES + 7][..], "é".as_bytes().split_last().unwrap().1].concat()));
-        let damaged_after = |bytes| ["é".repeat(bytes / 2).as_bytes(), b"\xE9 \n"].concat();
-        assert!(!is_utf_8(&damaged_after(WINDOW_BYTES - 2)));
-        assert!(is_utf_8(&damaged_after(WINDOW_BYTES + 2 * READ_BYTES)), "that is damage");
-    }
 
     #[test]
     fn a_file_that_becomes_shorter_is_an_error() {

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io;
 
 /// Fills `buffer`, unless the file ends first. Returns the number of bytes read.
-pub fn up_to(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
+fn up_to(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
     let mut filled = 0;
     while filled < buffer.len() {
         match once(file, &mut buffer[filled..], offset + filled as u64) {

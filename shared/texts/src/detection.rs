@@ -13,7 +13,7 @@ pub mod room_archive;
 pub mod share;
 
 use crate::input::unpack::{self, LargeFilePermit, load_beginning};
-use crate::input::{HEAD_BYTES, Kind, Refusal};
+use crate::input::{HEAD_BYTES, Kind, Refusal, encoding};
 use crate::readers::sheets;
 use crate::records::Reader;
 use base::limits;
@@ -28,7 +28,12 @@ impl Reader<'_> {
     pub(super) fn read(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
         let mut head = Vec::with_capacity(HEAD_BYTES);
         file.take(HEAD_BYTES as u64).read_to_end(&mut head)?;
-        let format = format::detect(name, &head);
+        let format = format::detect_in(name, &head, self.request.encoding);
+        if matches!(format, Format::Text(kind) if !matches!(kind, Kind::Pdf | Kind::RichText | Kind::Parquet | Kind::Arrow))
+        {
+            encoding::check_nuls(&head, self.request.encoding)?;
+        }
+
         let mut file = head.as_slice().chain(file);
         if matches!(format, Format::Text(kind) if !matches!(kind, Kind::Plain | Kind::Json | Kind::Pdf | Kind::RichText | Kind::Parquet | Kind::Arrow))
         {

@@ -111,7 +111,7 @@ fn top_bounds_the_report_and_the_table() {
 
 /// Other threads have counted later pieces by the time one of them finds the byte.
 #[test]
-fn a_late_byte_that_is_not_utf_8_restarts_the_count() {
+fn a_late_letter_in_a_legacy_encoding_is_kept() {
     let (file, lines) = (tempfile::NamedTempFile::new().unwrap(), b"le pain\n".repeat(500_000));
     std::fs::write(&file, [&lines[..], b"caf\xe9\n", &lines].concat()).unwrap();
     let output =

@@ -1,4 +1,4 @@
-//! The warnings that apply whichever reader has produced a text: that it has no words, or no speakers although it should.
+//! The warnings that apply whichever reader has produced a text: that it has undecodable bytes, no words, or no speakers although it should.
 
 use crate::input::{Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use std::io;
@@ -57,6 +57,7 @@ impl TextSink for Checks<'_> {
         // The first row speaks for its file.
         self.needs_speakers &= !self.are_parts;
 
+        metadata.notes.extend(metadata.encoding.and_then(|found| found.remark()));
         metadata.notes.extend((!self.has_words && !self.are_parts).then_some(Remark::NoWords));
         self.texts.end(metadata)
     }

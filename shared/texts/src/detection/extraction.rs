@@ -17,7 +17,7 @@ use std::io::{ErrorKind, Read};
 /// Options for [`read`].
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// The encoding of text-based files. `None` detects it.
+    /// The encoding of text-based files. A byte order mark overrides it. `None` takes the declared encoding, or else guesses.
     pub encoding: Option<&'static Encoding>,
     /// Reads only this column of a table, an annotated corpus or a play (`speech`). A document without it is read as a
     /// whole, with a warning.

@@ -8,9 +8,10 @@ mod textual;
 pub use textual::{Layout, is_json, layout, other_markup};
 
 use crate::input::bytes::{count, count_if, has};
-use crate::input::refusal::SAVE_AS_DOCX;
+use crate::input::refusal::{BINARY, SAVE_AS_DOCX};
 use crate::input::unpack::Compression;
-use crate::input::{Fraction, Kind, encoding, has_extension};
+use crate::input::{Fraction, Kind, has_extension};
+use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 
 /// Of the bytes. Old programs leave a few control characters in a text, but random data has six times as many.
 const CONTROLS_MAX: Fraction = Fraction(1, 50);
@@ -143,10 +144,15 @@ pub fn detect(name: &str, head: &[u8]) -> Format {
     {
         return format;
     }
-    if is_binary(head) && encoding::detect_utf_16(head).is_none() {
-        Format::Other("a binary file")
-    } else {
-        Format::Text(textual::detect(name, head))
+    if is_binary(head) { Format::Other(BINARY) } else { Format::Text(textual::detect(name, head)) }
+}
+
+/// Like [`detect`], for a file whose encoding the user may have specified. Without a byte order mark, UTF-16 can look binary.
+pub fn detect_in(name: &str, head: &[u8], specified: Option<&'static Encoding>) -> Format {
+    let is_utf_16 = specified.is_some_and(|encoding| encoding == UTF_16LE || encoding == UTF_16BE);
+    match detect(name, head) {
+        Format::Other(BINARY) if is_utf_16 => Format::Text(textual::detect(name, head)),
+        format => format,
     }
 }
 

@@ -4,7 +4,7 @@ use super::dispatch;
 use super::format::{self, Format};
 use crate::detection::extraction::Extraction;
 use crate::detection::plain::notes_if_plain;
-use crate::input::decode::{Decoded, WINDOW_BYTES};
+use crate::input::decode::Decoded;
 use crate::input::source::Seekable;
 use crate::input::{HEAD_BYTES, Kind, Refusal, has_extension};
 use crate::readers::json;
@@ -12,6 +12,8 @@ use crate::records::{FileTexts, Reader};
 use std::cell::Cell;
 use std::io::{self, Read};
 
+/// Every share reads this much of the file's beginning. If that is all ASCII, each guesses the encoding from its own bytes.
+const BEGINNING_BYTES: usize = 1 << 20;
 /// A cut is looked for in pieces of this size.
 const SEARCH_BYTES: usize = 64 << 10;
 /// How much a cut depends on: the end of a line, its line break, and the start of the next.
@@ -111,7 +113,7 @@ impl Reader<'_> {
         // The encoding that the file's beginning shows holds for all shares.
         let mut beginning = Decoded::new(file.at(0), request.encoding, None);
         if !range.is_empty() {
-            beginning.peek(WINDOW_BYTES)?;
+            beginning.peek(BEGINNING_BYTES)?;
         }
         let found = beginning.found().map(|found| found.encoding);
         let encoding = &Cell::new(None);

@@ -1,29 +1,37 @@
 //! Streaming transcoding to UTF-8.
 //!
 //! A file can start with megabytes of ASCII, which say nothing about its encoding. ASCII therefore passes straight
-//! through, and detection waits for the first other byte.
+//! through, and the guess waits for the first other byte.
 
-use crate::input::Refusal;
-use crate::input::encoding::{self, DetectedEncoding, Evidence};
-use encoding_rs::{Decoder, Encoding, UTF_8};
+#[cfg(test)]
+mod tests;
+
+use crate::input::HEAD_BYTES;
+use crate::input::bytes::has;
+use crate::input::encoding::{self, CONTEXT_BYTES, DetectedEncoding, Transcoder, WINDOW_BYTES};
+use encoding_rs::{Encoding, UTF_8};
 use std::cell::Cell;
 use std::io::{self, Read};
 
 /// The size of one read from the source.
 const READ_BYTES: usize = 64 << 10;
-/// How many bytes encoding detection examines, starting with the first piece that is not ASCII.
-pub const WINDOW_BYTES: usize = 1 << 20;
 
-/// Detects the encoding of a byte stream and yields it as UTF-8.
+/// Leaves ASCII in ISO-2022-JP, whose bytes all look like ASCII.
+const JAPANESE_ESCAPE: &[u8] = b"\x1B$";
+
+/// Yields a byte stream as UTF-8.
 pub struct Decoded<'a, R> {
     source: R,
+    specified: Option<&'static Encoding>,
+    declared: Option<&'static Encoding>,
+    stage: Stage,
+    /// The bytes that have been read, but not decoded yet.
     window: Vec<u8>,
+    /// The last [`CONTEXT_BYTES`] before the window.
+    before: Vec<u8>,
     /// Grows to [`READ_BYTES`], so that a short message does not pay for clearing a large buffer.
     read_bytes: usize,
     is_end: bool,
-    declared: Option<&'static Encoding>,
-    found: Option<DetectedEncoding>,
-    decoder: Option<Decoder>,
     text: Vec<u8>,
     /// How much of `text` has been consumed through `Read`.
     taken: usize,
@@ -32,6 +40,15 @@ pub struct Decoded<'a, R> {
     /// The text that [`Decoded::peek`] has returned.
     ahead: Vec<u8>,
     report: Option<&'a Cell<Option<DetectedEncoding>>>,
+}
+
+enum Stage {
+    Unread,
+    /// No encoding is stated, and all bytes so far are ASCII.
+    Ascii,
+    /// The bytes are UTF-8, and are only checked.
+    Unchanged(DetectedEncoding),
+    Transcoding(Transcoder),
 }
 
 /// The beginning of a text.
@@ -48,19 +65,18 @@ impl<'a> Decoded<'a, &'a [u8]> {
 }
 
 impl<'a, R: Read> Decoded<'a, R> {
-    /// `specified` overrides detection. `declared` is the file's own declaration, which may be wrong and is only a hint.
+    /// `specified` is the user's choice, and `declared` is the format's.
     pub fn new(source: R, specified: Option<&'static Encoding>, declared: Option<&'static Encoding>) -> Self {
-        let found = specified.map(|encoding| DetectedEncoding { encoding, by: Evidence::Told });
-        let (window, text) = (Vec::new(), Vec::new());
         Decoded {
             source,
-            window,
-            read_bytes: crate::input::HEAD_BYTES,
-            is_end: false,
+            specified,
             declared,
-            found,
-            decoder: None,
-            text,
+            stage: Stage::Unread,
+            window: Vec::new(),
+            before: Vec::new(),
+            read_bytes: HEAD_BYTES,
+            is_end: false,
+            text: Vec::new(),
             taken: 0,
             keeps_utf_8: false,
             ahead: Vec::new(),
@@ -68,7 +84,7 @@ impl<'a, R: Read> Decoded<'a, R> {
         }
     }
 
-    /// Passes UTF-8 input through unvalidated. The word counter handles invalid bytes itself, and faster.
+    /// Passes UTF-8 input through with its invalid bytes, which saves a copy. They are still reported.
     pub fn keeping_utf_8(self) -> Self {
         Decoded { keeps_utf_8: true, ..self }
     }
@@ -80,7 +96,11 @@ impl<'a, R: Read> Decoded<'a, R> {
 
     /// The encoding, or `None` while only ASCII has been read.
     pub fn found(&self) -> Option<DetectedEncoding> {
-        self.found
+        match &self.stage {
+            Stage::Unread | Stage::Ascii => None,
+            Stage::Unchanged(found) => Some(*found),
+            Stage::Transcoding(transcoder) => Some(transcoder.found()),
+        }
     }
 
     /// Keeps `encoding` equal to [`Decoded::found`], for code that runs while a parser owns this.
@@ -89,7 +109,7 @@ impl<'a, R: Read> Decoded<'a, R> {
     }
 
     /// At least `bytes` of the text, or all of it, which can still be read afterwards. Use it before any text has been read, and as often as needed.
-    pub fn peek(&mut self, bytes: usize) -> Result<Sample, Refusal> {
+    pub fn peek(&mut self, bytes: usize) -> io::Result<Sample> {
         let mut text = Vec::new();
         while text.len() < bytes
             && let Some(piece) = self.next()?
@@ -102,7 +122,7 @@ impl<'a, R: Read> Decoded<'a, R> {
     }
 
     /// The next piece; `None` at the end.
-    pub fn next(&mut self) -> Result<Option<&[u8]>, Refusal> {
+    pub fn next(&mut self) -> io::Result<Option<&[u8]>> {
         if !self.ahead.is_empty() {
             self.text = std::mem::take(&mut self.ahead);
             return Ok(Some(&self.text));
@@ -110,38 +130,73 @@ impl<'a, R: Read> Decoded<'a, R> {
         if self.is_end {
             return Ok(None);
         }
-        if self.window.is_empty() {
+
+        if matches!(self.stage, Stage::Unread) {
+            self.begin()?;
+        } else if self.window.is_empty() {
             self.read_some()?;
         }
-        if self.found.is_none() {
-            if !is_plain(&self.window) {
-                // Detection needs a larger sample than the first non-ASCII character.
-                self.fill()?;
-            } else if !self.is_end {
-                // All remaining candidates agree on ASCII, so the decision can wait.
-                std::mem::swap(&mut self.window, &mut self.text);
-                self.window.clear();
-                return Ok(Some(&self.text));
-            }
-            self.found = Some(encoding::find(&self.window, self.is_end, self.declared)?);
+        if matches!(self.stage, Stage::Ascii) && !is_ascii(&self.window) {
+            self.guess_from(Encoding::ascii_valid_up_to(&self.window))?;
+        } else if matches!(self.stage, Stage::Ascii) && self.is_end {
+            self.decide(DetectedEncoding::UTF_8);
         }
-        self.report.inspect(|report| report.set(self.found));
-        let Some(DetectedEncoding { encoding, .. }) = self.found else { return Ok(None) };
-        if self.keeps_utf_8 && encoding == UTF_8 {
-            std::mem::swap(&mut self.window, &mut self.text);
-            self.window.clear();
-            let bom_bytes =
-                if self.decoder.is_none() && self.text.starts_with(b"\xEF\xBB\xBF") { 3 } else { 0 };
-            self.decoder.get_or_insert_with(|| UTF_8.new_decoder());
-            return Ok(Some(&self.text[bom_bytes..]));
+
+        if let Stage::Transcoding(transcoder) = &mut self.stage {
+            transcoder.decode(&self.window, self.is_end, &mut self.text);
+            self.update_report();
+        } else {
+            let window = std::mem::take(&mut self.window);
+            self.pass_unchanged(&window);
+            self.window = std::mem::replace(&mut self.text, window);
         }
-        let decoder = self.decoder.get_or_insert_with(|| encoding.new_decoder_with_bom_removal());
-        let capacity = decoder.max_utf8_buffer_length(self.window.len()).ok_or_else(too_long)?;
-        self.text.resize(capacity, 0);
-        let (_, _, written, _) = decoder.decode_to_utf8(&self.window, &mut self.text, self.is_end);
         self.window.clear();
-        self.text.truncate(written);
         Ok(Some(&self.text))
+    }
+
+    /// Reads the first bytes, which may settle the encoding.
+    fn begin(&mut self) -> io::Result<()> {
+        self.fill(HEAD_BYTES)?;
+        self.stage = Stage::Ascii;
+
+        if let Some(found) = encoding::stated(&self.window, self.specified, self.declared) {
+            let mark_bytes = Encoding::for_bom(&self.window).map_or(0, |(_, bytes)| bytes);
+            self.window.drain(..mark_bytes);
+            self.decide(found);
+        } else if has(&self.window, JAPANESE_ESCAPE) && is_ascii(&self.window) {
+            self.guess_from(0)?;
+        }
+        Ok(())
+    }
+
+    /// Guesses the encoding from the bytes at this position of the window.
+    fn guess_from(&mut self, start: usize) -> io::Result<()> {
+        self.fill(start + WINDOW_BYTES)?;
+        let (ascii, rest) = self.window.split_at(start);
+        keep_last(&mut self.before, ascii);
+        self.decide(encoding::guess_encoding(&self.before, &rest[..rest.len().min(WINDOW_BYTES)]));
+        Ok(())
+    }
+
+    fn decide(&mut self, found: DetectedEncoding) {
+        let is_kept = self.keeps_utf_8 && found.encoding == UTF_8;
+        self.stage =
+            if is_kept { Stage::Unchanged(found) } else { Stage::Transcoding(Transcoder::new(found)) };
+    }
+
+    /// Checks a piece that is not transcoded.
+    fn pass_unchanged(&mut self, piece: &[u8]) {
+        if let Stage::Unchanged(found) = &mut self.stage {
+            found.has_errors |= !encoding::continues_utf_8(&self.before, piece, self.is_end);
+        }
+        keep_last(&mut self.before, piece);
+        self.update_report();
+    }
+
+    fn update_report(&self) {
+        if let Some(report) = self.report {
+            report.set(self.found());
+        }
     }
 
     /// Reads once, without waiting for a full buffer, so that slow input is processed as it arrives.
@@ -157,41 +212,39 @@ impl<'a, R: Read> Decoded<'a, R> {
         Ok(())
     }
 
-    /// Reads until the window is full or the source has ended.
-    fn fill(&mut self) -> io::Result<()> {
-        let missing = WINDOW_BYTES.saturating_sub(self.window.len()) as u64;
-        let read = (&mut self.source).take(missing).read_to_end(&mut self.window)?;
-        self.is_end = (read as u64) < missing;
+    /// Reads until the window has this many bytes, or the source has ended.
+    fn fill(&mut self, bytes: usize) -> io::Result<()> {
+        if self.is_end {
+            return Ok(());
+        }
+        let missing = bytes.saturating_sub(self.window.len());
+        self.window.reserve(missing.min(HEAD_BYTES));
+        let read = (&mut self.source).take(missing as u64).read_to_end(&mut self.window)?;
+        self.is_end = read < missing;
         Ok(())
     }
 }
 
 impl<R: Read> Read for Decoded<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let is_unchanged = self
-            .found
-            .is_none_or(|found| self.keeps_utf_8 && found.encoding == UTF_8 && self.decoder.is_some());
-        if is_unchanged
-            && buffer.len() >= READ_BYTES
-            && self.taken == self.text.len()
-            && self.ahead.is_empty()
-            && !self.is_end
-        {
+        let may_be_unchanged = matches!(self.stage, Stage::Ascii | Stage::Unchanged(_));
+        let is_drained = self.taken == self.text.len() && self.ahead.is_empty();
+        if may_be_unchanged && is_drained && buffer.len() >= READ_BYTES && !self.is_end {
             // This saves a copy.
             let bytes = read_once(&mut self.source, &mut buffer[..READ_BYTES])?;
-            if bytes > 0 && (self.found.is_some() || is_plain(&buffer[..bytes])) {
+            let piece = &buffer[..bytes];
+            if bytes > 0 && (matches!(self.stage, Stage::Unchanged(_)) || is_ascii(piece)) {
+                self.pass_unchanged(piece);
                 return Ok(bytes);
             }
-            self.window.extend_from_slice(&buffer[..bytes]);
+            self.window.extend_from_slice(piece);
         }
+
         while self.taken == self.text.len() {
-            let length = match self.next() {
-                Ok(None) => return Ok(0),
-                Ok(Some(piece)) => piece.len(),
-                Err(Refusal::Io(error)) => return Err(error),
-                Err(refusal) => return Err(io::Error::other(refusal)),
-            };
-            self.taken = self.text.len() - length;
+            if self.next()?.is_none() {
+                return Ok(0);
+            }
+            self.taken = 0;
         }
         let some = (self.text.len() - self.taken).min(buffer.len());
         buffer[..some].copy_from_slice(&self.text[self.taken..self.taken + some]);
@@ -209,50 +262,13 @@ fn read_once(source: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
     }
 }
 
-/// Whether `text` is ASCII, without the control bytes that suggest UTF-16 or ISO-2022-JP.
-fn is_plain(text: &[u8]) -> bool {
+fn is_ascii(bytes: &[u8]) -> bool {
     // The loop has no early exit, so that the compiler can vectorise it.
-    text.iter().fold(true, |all, byte| all & byte.is_ascii() & (*byte >= b'\t') & (*byte != 0x1B))
+    bytes.iter().fold(0, |all, byte| all | byte).is_ascii()
 }
 
-fn too_long() -> io::Error {
-    io::Error::other("a piece of the text is too long")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use encoding_rs::WINDOWS_1251;
-
-    fn decode(bytes: &[u8]) -> (String, Option<DetectedEncoding>) {
-        let mut decoded = Decoded::new(bytes, None, None);
-        let mut text = Vec::new();
-        while let Some(piece) = decoded.next().unwrap() {
-            text.extend_from_slice(piece);
-        }
-        (String::from_utf8(text).unwrap(), decoded.found())
-    }
-
-    #[test]
-    fn detection_waits_for_non_ascii_bytes() {
-        let plain = "plain text\n".repeat(200_000);
-        let russian = "Хлеб ещё тёплый, и мы идём домой.\n".repeat(60_000);
-        let text = format!("{plain}{russian}");
-        let (decoded, found) = decode(&WINDOWS_1251.encode(&text).0);
-        assert!(decoded == text);
-        assert_eq!(found.unwrap().encoding, WINDOWS_1251);
-        let (decoded, found) = decode(text.as_bytes());
-        assert!(decoded == text);
-        assert_eq!(found.unwrap().encoding, UTF_8);
-    }
-
-    #[test]
-    fn the_byte_order_mark_is_stripped() {
-        for marked in [&b"\xEF\xBB\xBFhi"[..], b"\xFF\xFEh\0i\0", b"\xFE\xFF\0h\0i"] {
-            assert_eq!(decode(marked).0, "hi");
-            let mut kept = Decoded::new(marked, None, None).keeping_utf_8();
-            assert_eq!(kept.next().unwrap(), Some(&b"hi"[..]));
-        }
-        assert_eq!(decode(b"").0, "");
-    }
+/// Appends `piece` to `context`, and keeps the last [`CONTEXT_BYTES`].
+fn keep_last(context: &mut Vec<u8>, piece: &[u8]) {
+    context.extend_from_slice(&piece[piece.len().saturating_sub(CONTEXT_BYTES)..]);
+    context.drain(..context.len().saturating_sub(CONTEXT_BYTES));
 }

@@ -1,34 +1,21 @@
-//! Character encoding detection.
+//! Chooses the encoding of a text, and converts its bytes to UTF-8.
 //!
-//! Evidence is used in order of reliability: a byte order mark, the byte patterns of UTF-16, ISO-2022-JP and UTF-8, the
-//! file's declaration, and finally statistics. A weak guess is an error, since it could silently garble words.
+//! A byte order mark decides first, then the user, then the file's declaration. If none of them states an encoding, `chardetng` guesses it.
 
-use crate::input::{Fraction, Refusal};
+use crate::input::bytes::count_if;
+use crate::input::{Fraction, Refusal, Remark};
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::{
-    Encoding, ISO_2022_JP, ISO_8859_2, ISO_8859_13, KOI8_U, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1250,
-    WINDOWS_1251, WINDOWS_1252, WINDOWS_1254, WINDOWS_1257, X_MAC_CYRILLIC,
-};
+use encoding_rs::{Decoder, Encoding, UTF_8};
 use std::fmt;
 
-/// Of the bytes beyond ASCII. A foreign name or two gives a letter less.
-const COMMON_LETTER: Fraction = Fraction(1, 50);
-/// Of the bytes of a text in the Latin script. In other scripts, most are beyond ASCII.
-const ACCENTED_MAX: Fraction = Fraction(1, 4);
-/// A few words are too few for the next three fractions, which are of these bytes.
-const CYRILLIC_BYTES_MIN: usize = 20;
-/// Unlike umlauts, most Cyrillic letters follow another.
-const IN_PAIRS: Fraction = Fraction(2, 3);
-/// The capitals of windows-1251 are rare signs in Mac Cyrillic.
-const CAPITALS_MAX: Fraction = Fraction(1, 10);
-/// Many Russian words end with `я`, and none with `Я`.
-const FINAL_YA: Fraction = Fraction(1, 300);
-/// Of the bytes of UTF-16 in an alphabet, nearly half are below tab.
-const HIGH_BYTES: Fraction = Fraction(1, 4);
-/// Of its units. Even Chinese has so many line ends and stops.
-const SEPARATORS: Fraction = Fraction(1, 200);
-/// The right byte order finds this many times as many of them as the wrong one.
-const BYTE_ORDER_LEAD: usize = 4;
+/// How many bytes a guess examines, starting with the first that is not ASCII.
+pub const WINDOW_BYTES: usize = 64 << 10;
+
+/// How many earlier bytes [`guess_encoding`] and [`continues_utf_8`] need: the longest incomplete character.
+pub const CONTEXT_BYTES: usize = 3;
+
+/// The share of control characters from which a text with NULs is refused. UTF-16 that is read as bytes has about twice as many.
+const CONTROLS_MAX: Fraction = Fraction(1, 4);
 
 /// A text's encoding, and how it was determined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +24,8 @@ pub struct DetectedEncoding {
     pub encoding: &'static Encoding,
     /// The evidence for it.
     pub by: Evidence,
+    /// Whether some bytes are not valid in this encoding.
+    pub has_errors: bool,
 }
 
 /// The evidence for an encoding.
@@ -44,12 +33,30 @@ pub struct DetectedEncoding {
 pub enum Evidence {
     /// The caller specified it, or the file has a byte order mark.
     Told,
-    /// An XML declaration or HTML `meta` element names it.
+    /// An XML declaration, an HTML `meta` element or a mail header names it.
     Declared,
-    /// The byte patterns are specific to it.
+    /// The bytes that were examined are valid UTF-8.
     Form,
     /// It is a statistical guess.
     Guess,
+}
+
+impl DetectedEncoding {
+    pub(crate) const UTF_8: DetectedEncoding = DetectedEncoding::new(UTF_8, Evidence::Form);
+
+    const fn new(encoding: &'static Encoding, by: Evidence) -> DetectedEncoding {
+        DetectedEncoding { encoding, by, has_errors: false }
+    }
+
+    /// Whether the user should check the words.
+    pub fn is_doubtful(&self) -> bool {
+        self.by == Evidence::Guess || self.has_errors
+    }
+
+    /// The warning about the bytes that could not be decoded, if there are any.
+    pub fn remark(&self) -> Option<Remark> {
+        self.has_errors.then_some(Remark::Undecodable { encoding: self.encoding.name() })
+    }
 }
 
 impl fmt::Display for DetectedEncoding {
@@ -59,216 +66,127 @@ impl fmt::Display for DetectedEncoding {
     }
 }
 
-/// The number of non-ASCII bytes needed to trust a guess for a script other than Latin.
-const NON_ASCII_BYTES_MIN: usize = 20;
-
-/// Detects an encoding from a sample. `is_whole` means that no input follows it. ASCII is reported as UTF-8.
-pub fn find(
-    text: &[u8],
-    is_whole: bool,
+/// The encoding that is stated for the text that begins with `head`: by its byte order mark, the user or the format.
+pub fn stated(
+    head: &[u8],
+    specified: Option<&'static Encoding>,
     declared: Option<&'static Encoding>,
-) -> Result<DetectedEncoding, Refusal> {
-    if let Some((encoding, _)) = Encoding::for_bom(text) {
-        return Ok(DetectedEncoding { encoding, by: Evidence::Told });
-    }
-    let declared = declared.map(|encoding| DetectedEncoding { encoding, by: Evidence::Declared });
-    if let Some(encoding) = detect_utf_16(text) {
-        return Ok(DetectedEncoding { encoding, by: Evidence::Form });
-    }
-    if text.is_ascii() && has_iso_2022_escapes(text) {
-        return Ok(DetectedEncoding { encoding: ISO_2022_JP, by: Evidence::Form });
-    }
-    let is_utf_8 = match std::str::from_utf8(text) {
-        Ok(_) => true,
-        // The sample may end within a character.
-        Err(error) => !is_whole && error.error_len().is_none(),
-    };
-    if is_utf_8 {
-        return Ok(DetectedEncoding { encoding: UTF_8, by: Evidence::Form });
-    }
-    match declared.filter(|declared| declared.encoding != UTF_8) {
-        Some(declared) => Ok(declared),
-        None => guess(text, is_whole),
-    }
+) -> Option<DetectedEncoding> {
+    let told = Encoding::for_bom(head).map(|(encoding, _)| encoding).or(specified);
+    let told = told.map(|encoding| DetectedEncoding::new(encoding, Evidence::Told));
+    told.or(declared.map(|encoding| DetectedEncoding::new(encoding, Evidence::Declared)))
 }
 
-fn guess(text: &[u8], is_whole: bool) -> Result<DetectedEncoding, Refusal> {
-    // A few invalid bytes in otherwise valid UTF-8 indicate corruption, not another encoding.
-    if is_damaged_utf_8(text) {
-        return Ok(DetectedEncoding { encoding: UTF_8, by: Evidence::Guess });
+/// Guesses an encoding from `window`: the [`WINDOW_BYTES`] from a text's first byte that is not ASCII, or all that are left.
+///
+/// `before` has the bytes that precede the window, which show whether it begins within a word.
+pub fn guess_encoding(before: &[u8], window: &[u8]) -> DetectedEncoding {
+    let is_last = window.len() < WINDOW_BYTES;
+    // The detector would answer UTF-8 too, but takes hundreds of times as long.
+    if !window.is_ascii() && is_utf_8(window, is_last) {
+        return DetectedEncoding::UTF_8;
     }
+
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Allow);
-    detector.feed(text, is_whole);
-    let encoding = corrected(detector.guess(None, Utf8Detection::Deny), text);
-    let non_ascii = text.iter().filter(|byte| !byte.is_ascii()).count();
-    let plain = text.iter().filter(|byte| byte.is_ascii_alphabetic()).count();
-    let is_latin =
-        [WINDOWS_1250, WINDOWS_1252, WINDOWS_1254, WINDOWS_1257, ISO_8859_2, ISO_8859_13].contains(&encoding);
-    // In the Latin script, most letters are ASCII.
-    let is_plausible =
-        is_latin && non_ascii * 2 <= plain || encoding != WINDOWS_1252 && non_ascii >= NON_ASCII_BYTES_MIN;
-    match is_plausible {
-        true => Ok(DetectedEncoding { encoding, by: Evidence::Guess }),
-        false => Err(Refusal::UnclearEncoding { likely: encoding.name() }),
-    }
+    detector.feed(before, false);
+    detector.feed(window, is_last);
+    let encoding = detector.guess(None, Utf8Detection::Allow);
+    DetectedEncoding::new(encoding, if encoding == UTF_8 { Evidence::Form } else { Evidence::Guess })
 }
 
-/// Corrects the detector, which does not know Mac Cyrillic and can mistake Hungarian for a Western language.
-fn corrected(guess: &'static Encoding, text: &[u8]) -> &'static Encoding {
-    let non_ascii = text.iter().filter(|byte| !byte.is_ascii()).count();
-    let is_common = |letter: &u8| {
-        COMMON_LETTER.is_exceeded(text.iter().filter(|byte| *byte == letter).count(), non_ascii)
-    };
-    // Mac Cyrillic has the lowercase letters of windows-1251, except that its `я` is the other's `Я`.
-    let is_mac_cyrillic = || {
-        IN_PAIRS.is_exceeded(text.windows(2).filter(|pair| pair[0] & pair[1] >= 0x80).count(), non_ascii)
-            && non_ascii >= CYRILLIC_BYTES_MIN
-            && !CAPITALS_MAX
-                .is_reached(text.iter().filter(|byte| matches!(byte, 0xA0..0xDD)).count(), non_ascii)
-            && FINAL_YA.is_exceeded(
-                text.windows(3).filter(|bytes| matches!(bytes, [0xE0..=0xFF, 0xE0..=0xFF, 0xDF])).count(),
-                non_ascii,
-            )
-    };
-    // No Western language has all of `á`, `é`, `ö` and `õ`, which is `ő` in Hungarian.
-    if guess == WINDOWS_1252
-        && !ACCENTED_MAX.is_reached(non_ascii, text.len())
-        && b"\xE1\xE9\xF6\xF5".iter().all(is_common)
-    {
-        WINDOWS_1250
-    } else if [WINDOWS_1251, WINDOWS_1252, KOI8_U].contains(&guess) && is_mac_cyrillic() {
-        X_MAC_CYRILLIC
-    } else {
-        guess
-    }
+/// Whether a piece of a text is valid UTF-8. `before` has the [`CONTEXT_BYTES`] that precede it, since a character can span two pieces.
+pub fn continues_utf_8(before: &[u8], piece: &[u8], is_last: bool) -> bool {
+    let is_continuation = |byte: &u8| byte & 0xC0 == 0x80;
+    let start = before.iter().rposition(|byte| !is_continuation(byte)).unwrap_or(before.len());
+    let (end, rest) =
+        piece.split_at(piece.iter().take(CONTEXT_BYTES).take_while(|it| is_continuation(it)).count());
+
+    let spanning = [&before[start..], end].concat();
+    is_utf_8(&spanning, is_last || !rest.is_empty()) && is_utf_8(rest, is_last)
 }
 
-/// Whether at least half of the non-ASCII sequences are valid UTF-8. In other encodings, hardly any are.
-fn is_damaged_utf_8(text: &[u8]) -> bool {
-    let (mut valid, mut invalid) = (0, 0);
-    for chunk in text.utf8_chunks() {
-        valid += chunk.valid().chars().filter(|letter| !letter.is_ascii()).count();
-        invalid += usize::from(!chunk.invalid().is_empty());
-    }
-    valid >= invalid
+/// Unless the bytes are the last of their text, they may end within a character.
+fn is_utf_8(bytes: &[u8], is_last: bool) -> bool {
+    simdutf8::compat::from_utf8(bytes).err().is_none_or(|error| !is_last && error.error_len().is_none())
 }
 
-/// Whether `text` has the escape sequences of ISO-2022-JP, the 7-bit encoding of older Japanese mail.
-fn has_iso_2022_escapes(text: &[u8]) -> bool {
-    text.windows(3).any(|window| matches!(window, b"\x1B$B" | b"\x1B$@"))
+/// Refuses a text whose beginning is full of NULs. UTF-16 without a byte order mark would otherwise be counted letter by letter.
+pub fn check_nuls(head: &[u8], specified: Option<&'static Encoding>) -> Result<(), Refusal> {
+    if memchr::memchr(0, head).is_none() {
+        return Ok(());
+    }
+
+    let (text, ..) = specified.unwrap_or(UTF_8).decode(head);
+    // Outside the Latin script, only the spaces of UTF-16 have a NUL. Its letters have another control character.
+    let controls = count_if(text.as_bytes(), |byte| byte < b' ' && !(b'\t'..=b'\r').contains(&byte));
+    if text.contains('\0') && CONTROLS_MAX.is_reached(controls, text.chars().count()) {
+        return Err(Refusal::FullOfNuls);
+    }
+    Ok(())
 }
 
-/// Detects UTF-16 without a byte order mark. Whitespace and punctuation reveal the byte order in any language.
-pub fn detect_utf_16(text: &[u8]) -> Option<&'static Encoding> {
-    const COMMON_UNITS: [u16; 8] = [0x0A, 0x0D, 0x20, 0x2C, 0x2E, 0x3001, 0x3002, 0xFF0C];
-    // Other encodings have no bytes below tab, apart from a few strays left by old programs.
-    let low = text.iter().filter(|byte| **byte < b'\t').count();
-    if low == 0 || !HIGH_BYTES.is_reached(low, text.len()) && std::str::from_utf8(text).is_ok() {
-        return None;
+/// Converts the pieces of a text to UTF-8, in order.
+pub struct Transcoder {
+    found: DetectedEncoding,
+    decoder: Decoder,
+}
+
+impl Transcoder {
+    /// Starts at the beginning of a character, after any byte order mark.
+    pub fn new(found: DetectedEncoding) -> Transcoder {
+        Transcoder { found, decoder: found.encoding.new_decoder_without_bom_handling() }
     }
-    let units = text.len() / 2;
-    let readings = [(UTF_16LE, u16::from_le_bytes as fn([u8; 2]) -> u16), (UTF_16BE, u16::from_be_bytes)];
-    let [little, big] = readings.map(|(encoding, read)| {
-        let units = || text.chunks_exact(2).map(|pair| read([pair[0], pair[1]]));
-        let common = units().filter(|unit| COMMON_UNITS.contains(unit)).count();
-        let is_text = !units().any(|unit| matches!(unit, 0..9 | 0x0E..0x1B | 0xFFFE | 0xFFFF));
-        (encoding, if is_text { common } else { 0 })
-    });
-    let (best, other) = if little.1 >= big.1 { (little, big) } else { (big, little) };
-    let (encoding, common) = best;
-    (SEPARATORS.is_reached(common, units) && common > BYTE_ORDER_LEAD * other.1).then_some(encoding)
+
+    /// Replaces `text` with the characters that end in `piece`. Invalid bytes become U+FFFD.
+    pub fn decode(&mut self, piece: &[u8], is_last: bool, text: &mut Vec<u8>) {
+        text.resize(self.decoder.max_utf8_buffer_length(piece.len()).expect("a piece is short"), 0);
+        let (_, _, written, has_errors) = self.decoder.decode_to_utf8(piece, text, is_last);
+        text.truncate(written);
+        self.found.has_errors |= has_errors;
+    }
+
+    /// The encoding, and whether the pieces so far had errors.
+    pub fn found(&self) -> DetectedEncoding {
+        self.found
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use proptest::prelude::*;
 
-    const RUSSIAN: &str =
-        "В нашей деревне пекарня открывается в шесть утра, и хлеб ещё тёплый. Мы ходим туда по субботам.";
-    const GERMAN: &str =
-        "Die Bäckerei öffnet um sechs, das Brot ist noch warm. Samstags gehen wir früh dorthin.";
-    const CHINESE: &str = "村里的面包店早上六点开门，面包还是热的。我们星期六去那里。";
+    /// Mostly valid UTF-8, since random bytes hardly ever are.
+    fn damaged_text() -> impl Strategy<Value = Vec<u8>> {
+        ("[aé字🙂]{0,6}", any::<Option<(usize, u8)>>()).prop_map(|(text, damage)| {
+            let mut bytes = text.into_bytes();
+            if let Some((at, byte)) = damage {
+                bytes.insert(at % (bytes.len() + 1), byte);
+            }
+            bytes
+        })
+    }
 
-    fn encoded(text: &str, encoding: &'static Encoding) -> Vec<u8> {
-        if encoding == UTF_16LE {
-            return text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    proptest! {
+        #[test]
+        fn pieces_are_valid_if_and_only_if_their_text_is(text in damaged_text(), piece_bytes in 1..8usize) {
+            let is_valid = |start: usize| {
+                let end = text.len().min(start + piece_bytes);
+                continues_utf_8(&text[start.saturating_sub(CONTEXT_BYTES)..start], &text[start..end], end == text.len())
+            };
+            prop_assert_eq!((0..text.len()).step_by(piece_bytes).all(is_valid), str::from_utf8(&text).is_ok());
         }
-        if encoding == UTF_16BE {
-            return text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+
+        #[test]
+        fn a_guess_is_the_detectors_answer_for_the_whole_text(text in damaged_text()) {
+            let text = [b"plain", &text[..]].concat();
+            let mut detector = EncodingDetector::new(Iso2022JpDetection::Allow);
+            detector.feed(&text, true);
+
+            let (before, window) = text.split_at(Encoding::ascii_valid_up_to(&text));
+            let found = guess_encoding(&before[before.len() - CONTEXT_BYTES..], window);
+            prop_assume!(!before.contains(&0x1B));
+            prop_assert_eq!(found.encoding, detector.guess(None, Utf8Detection::Allow));
         }
-        encoding.encode(text).0.into_owned()
-    }
-
-    fn check(text: &str, label: &str) {
-        let encoding = Encoding::for_label(label.as_bytes()).unwrap();
-        let found =
-            find(&encoded(text, encoding), true, None).unwrap_or_else(|error| panic!("{label}: {error}"));
-        assert_eq!(found.encoding, encoding, "{text}");
-    }
-
-    #[test]
-    fn encodings_are_detected_by_pattern_or_statistics() {
-        for (text, labels) in [
-            (RUSSIAN, &["utf-8", "utf-16le", "utf-16be", "windows-1251", "koi8-u", "x-mac-cyrillic"][..]),
-            ("Hétfő előtt már kész a költségvetés.", &["windows-1250"]),
-            ("Für die Prüfung üben wir äöüß.", &["windows-1252"]),
-            ("Põhjas on öö külm ja päev lühike.", &["windows-1252"]),
-            ("Milá Anno, děkuji za dopis. Už se těším.", &["windows-1250"]),
-            ("Sevgili Ayşe, fırın sabah altıda açılıyor. Teşekkürler.", &["windows-1254"]),
-            (GERMAN, &["utf-8", "utf-16le", "utf-16be", "windows-1252"]),
-            (CHINESE, &["utf-8", "utf-16le", "utf-16be", "gbk", "big5"]),
-        ] {
-            labels.iter().for_each(|label| check(text, label));
-        }
-    }
-
-    #[test]
-    fn a_bom_or_declaration_overrides_a_guess() {
-        let marked = [b"\xFE\xFF".to_vec(), encoded("ok", UTF_16BE)].concat();
-        assert_eq!(find(&marked, true, None).unwrap().encoding, UTF_16BE);
-        let polish = Encoding::for_label(b"iso-8859-2").unwrap();
-        let text = encoded("Zażółć gęślą jaźń", polish);
-        assert_eq!(
-            find(&text, true, Some(polish)).unwrap(),
-            DetectedEncoding { encoding: polish, by: Evidence::Declared }
-        );
-        assert_eq!(
-            find("zażółć".as_bytes(), true, Some(polish)).unwrap().encoding,
-            UTF_8,
-            "it is plainly that"
-        );
-    }
-
-    #[test]
-    fn a_guess_needs_enough_non_ascii_bytes() {
-        let text = encoded("Привет", Encoding::for_label(b"windows-1251").unwrap());
-        assert!(matches!(find(&text, true, None), Err(Refusal::UnclearEncoding { .. })));
-    }
-
-    #[test]
-    fn bytes_that_were_damaged_do_not_make_another_encoding() {
-        let mut text = RUSSIAN.as_bytes().to_vec();
-        text.insert(40, 0xFF);
-        assert_eq!(find(&text, true, None).unwrap().encoding, UTF_8);
-        let cut = &RUSSIAN.as_bytes()[..21];
-        assert_eq!(find(cut, false, None).unwrap().by, Evidence::Form, "the last letter is incomplete");
-    }
-
-    #[test]
-    fn numbers_do_not_hide_the_order_of_bytes() {
-        for label in ["utf-16le", "utf-16be"] {
-            check("1000,2000\r\n3000,4000\r\n", label);
-        }
-    }
-
-    #[test]
-    fn iso_2022_jp_is_detected_by_its_escapes() {
-        check("村のパン屋は朝六時に開きます。", "iso-2022-jp");
-        assert_eq!(find(b"\x1B[31mred\x1B[0m", true, None).unwrap().encoding, UTF_8);
-    }
-
-    #[test]
-    fn a_text_with_zero_bytes_in_it_is_not_utf_16() {
-        assert_eq!(find(b"one\0two three\0four\n", true, None).unwrap().encoding, UTF_8);
     }
 }

@@ -39,12 +39,9 @@ pub enum Refusal {
         /// The limit, with its unit.
         max: String,
     },
-    /// The encoding cannot be detected reliably. Set [`Options::encoding`](crate::Options::encoding).
-    #[error("its encoding cannot be detected reliably: {likely} is likely")]
-    UnclearEncoding {
-        /// The name of the best guess.
-        likely: &'static str,
-    },
+    /// The text is full of NULs, as UTF-16 without a byte order mark is. Set [`Options::encoding`](crate::Options::encoding).
+    #[error("its text is full of NUL characters, so its encoding may be UTF-16")]
+    FullOfNuls,
     /// The table lacks the requested column.
     #[error("it has no column \"{name}\"; its columns are {others}")]
     NoColumn {
@@ -92,6 +89,9 @@ impl Refusal {
     /// Suggests what the user can do about the error.
     pub fn hint(&self) -> &'static str {
         match self {
+            Refusal::NoText { what: BINARY } => {
+                "leave it out, or if it is a text in UTF-16, set the encoding (--encoding on the command line)"
+            }
             Refusal::NoText { .. } => "leave it out, or if it is a scan, run text recognition (OCR) first",
             Refusal::Unread { hint, .. } => hint,
             Refusal::Locked => "open it, save it without a password, and use that file",
@@ -108,7 +108,9 @@ impl Refusal {
             Refusal::TooLarge { .. } => {
                 "split it into smaller files. For an archive, add the unpacked folder"
             }
-            Refusal::UnclearEncoding { .. } => "specify the encoding, such as windows-1251",
+            Refusal::FullOfNuls => {
+                "set the encoding to utf-16le or utf-16be (--encoding on the command line)"
+            }
             Refusal::NoColumn { .. } => "choose one of these columns",
             Refusal::NoSheet { .. } => "choose one of these sheets",
             Refusal::EmptyColumn => "choose another column",
@@ -118,6 +120,9 @@ impl Refusal {
         }
     }
 }
+
+/// Describes a file whose format is unknown, and whose bytes do not look like text.
+pub const BINARY: &str = "a binary file";
 
 pub const SAVE_AS_DOCX: &str = "open it in a word processor, and save it as .docx";
 

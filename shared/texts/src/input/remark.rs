@@ -107,6 +107,14 @@ pub enum Remark {
     /// A sheet was requested of a file that is not a workbook.
     #[error("it has no sheets, so the choice of a sheet does not apply")]
     SheetNotUsed,
+    /// Some bytes are not valid in the text's encoding.
+    #[error(
+        "some bytes are not valid {encoding}, so letters may be missing; if words look wrong, set the encoding (--encoding on the command line)"
+    )]
+    Undecodable {
+        /// The name of the encoding.
+        encoding: &'static str,
+    },
     /// An encoding was specified for a format that defines its own.
     #[error("its format has its own encoding, so the one that was named does not apply")]
     EncodingNotUsed,

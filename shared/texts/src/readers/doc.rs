@@ -193,6 +193,9 @@ fn pieces(table: &[u8], header: &Header) -> Result<Vec<Piece>, Refusal> {
         .ok_or_else(missing)
 }
 
+/// Pieces can repeat the same bytes any number of times, so the sample for a guess needs a limit of its own.
+const SAMPLE_CHARACTERS_MAX: usize = 1 << 20;
+
 /// Guesses the encoding of Word 6 and 95 files, which use the system's code page and record it only per font.
 fn encoding(main: &[u8], pieces: &[Piece]) -> &'static Encoding {
     if main.get(0x12) == Some(&1) {
@@ -203,18 +206,14 @@ fn encoding(main: &[u8], pieces: &[Piece]) -> &'static Encoding {
         .flat_map(|piece| {
             main.get(piece.offset..piece.offset_of(piece.to)).unwrap_or_default().chunks(piece.width())
         })
-        .take(crate::input::decode::WINDOW_BYTES)
+        .take(SAMPLE_CHARACTERS_MAX)
         .filter(|unit| !is_western(unit))
         .flat_map(|unit| unit.iter().rev().copied())
         .filter(|byte| *byte >= b' ')
         .collect();
-    match encoding::find(&text, true, None) {
-        Ok(found) if found.by == Evidence::Guess => found.encoding,
-        Err(Refusal::UnclearEncoding { likely }) => {
-            Encoding::for_label(likely.as_bytes()).unwrap_or(WINDOWS_1252)
-        }
-        _ => WINDOWS_1252,
-    }
+    let (before, rest) = text.split_at(Encoding::ascii_valid_up_to(&text));
+    let found = encoding::guess_encoding(before, &rest[..rest.len().min(encoding::WINDOW_BYTES)]);
+    if found.by == Evidence::Guess { found.encoding } else { WINDOWS_1252 }
 }
 
 /// Whether a two-byte character of Word 95 is in Windows-1252. Others are in the code page, with the lead byte last.

@@ -20,15 +20,19 @@ pub fn read(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refus
     if is_encrypted(package, &chapters, &folder)? {
         return Err(Refusal::Locked);
     }
+
+    let mut undecodable = None;
     for chapter in chapters {
         let name = path(&folder, &chapter);
         let Some(part) = package.open(&name)? else {
             return Err(Refusal::damaged(WHAT, format!("the chapter {name} is missing")));
         };
         out.heading(Heading::FILE);
-        html::read(&mut xml::decoded(part)?, out)?;
+        let mut text = xml::decoded(part)?;
+        html::read(&mut text, out)?;
+        undecodable = undecodable.or(text.found().and_then(|found| found.remark()));
     }
-    Ok(())
+    Ok(undecodable.map_or(Ok(()), |remark| out.remark(remark))?)
 }
 
 /// Returns the path of the package document (.opf), which holds the manifest and the spine.

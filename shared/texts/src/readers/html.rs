@@ -47,7 +47,8 @@ pub fn declared_encoding(head: &[u8]) -> Option<&'static Encoding> {
         let value = tag[at + mark.len()..].trim_ascii_start();
         let value = value.strip_prefix(b"\"").or_else(|| value.strip_prefix(b"'")).unwrap_or(value);
         let is_end = |byte: &u8| matches!(byte, b'"' | b'\'' | b'>' | b';' | b' ' | b'/');
-        Encoding::for_label(value.split(is_end).next()?)
+        // As in browsers, a declaration of UTF-16 that can be read as ASCII means UTF-8.
+        Encoding::for_label(value.split(is_end).next()?).map(Encoding::output_encoding)
     })
 }
 

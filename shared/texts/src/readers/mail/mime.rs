@@ -3,10 +3,10 @@
 //! `mail_parser` parses the headers. The parts are split here, because its message parser limits neither their number nor
 //! their depth, decodes every attachment, and does not detect undeclared encodings.
 
-use crate::input::Refusal;
 use crate::input::bytes::normalize_newlines;
 use crate::input::decode::Decoded;
-use crate::input::encoding::DetectedEncoding;
+use crate::input::encoding::{self, DetectedEncoding};
+use crate::input::{HEAD_BYTES, Refusal};
 use crate::readers::html;
 use crate::readers::mail::lines::is_header_line;
 use crate::records::writer::TextWriter;
@@ -122,20 +122,20 @@ impl<'a> Content<'a> {
         Ok(rest)
     }
 
-    /// Returns the encoding of the first part. `specified` applies to the parts that declare none.
+    /// Returns the encoding of the first part, or of one that is more doubtful. `specified` applies to the parts that declare none, or UTF-8.
     pub fn write(
         &self,
         specified: Option<&'static Encoding>,
         out: &mut TextWriter<'_>,
     ) -> Result<Option<DetectedEncoding>, Refusal> {
-        let mut encoding = None;
+        let mut encodings = Vec::new();
         for (at, body) in self.bodies.iter().enumerate() {
             if at > 0 {
                 out.end_record();
             }
-            encoding = encoding.or(body.write(specified, out)?);
+            encodings.extend(body.write(specified, out)?);
         }
-        Ok(encoding)
+        Ok(encodings.into_iter().min_by_key(|found| (!found.has_errors, !found.is_doubtful())))
     }
 }
 
@@ -145,20 +145,25 @@ impl Body<'_> {
         specified: Option<&'static Encoding>,
         out: &mut TextWriter<'_>,
     ) -> Result<Option<DetectedEncoding>, Refusal> {
-        let label = self.charset.as_bytes();
+        // US-ASCII is the default, and says nothing about the other bytes that such a message may have.
+        let label = if self.charset.eq_ignore_ascii_case("us-ascii") { b"" } else { self.charset.as_bytes() };
         let declared = Encoding::for_label_no_replacement(label);
         // Mail also uses encodings that the web does not, such as UTF-7.
         let converted =
             charset_decoder(label).filter(|_| declared.is_none()).map(|decode| decode(&self.bytes));
         let declared = declared.or_else(|| self.is_html.then(|| html::declared_encoding(&self.bytes))?);
+        let specified = specified.filter(|_| declared.is_none_or(|own| own == UTF_8));
         let mut text = match &converted {
-            Some(text) => Decoded::new(text.as_bytes(), Some(UTF_8), None),
-            None => Decoded::new(
-                &*self.bytes,
-                specified.filter(|_| declared.is_none_or(|own| own == UTF_8)),
-                declared,
-            ),
+            Some(text) => Decoded::of_text(text.as_bytes()),
+            None => {
+                encoding::check_nuls(
+                    &self.bytes[..self.bytes.len().min(HEAD_BYTES)],
+                    specified.or(declared),
+                )?;
+                Decoded::new(&*self.bytes, specified, declared)
+            }
         };
+
         if self.is_html {
             html::read(&mut text, out)?;
             return Ok(text.found());
