@@ -1,11 +1,9 @@
 //! UTC times with minute precision, for the expiry of invitations.
-//!
-//! Only two conversions are needed, between day numbers and dates. A calendar crate such as jiff would save about 30 lines,
-//! but every cold build would have to compile it both natively and for Wasm.
 
 use base::time::{Duration, Time};
 use serde::{Deserialize, Serialize};
 use std::fmt;
+use time::{Date, UtcDateTime};
 
 const MINUTE: Duration = Duration::from_secs(60);
 const MINUTES_PER_DAY: u32 = 24 * 60;
@@ -28,71 +26,35 @@ impl Minute {
         Time::ZERO + MINUTE * self.0
     }
 
-    /// Returns `None` for an invalid date or time.
-    pub fn new(year: u32, month: u32, day: u32, hour: u32, minute: u32) -> Option<Minute> {
-        let is_possible =
-            (1970..=9999).contains(&year) && (1..=12).contains(&month) && (1..=31).contains(&day);
-        if !is_possible || hour >= 24 || minute >= 60 {
-            return None;
-        }
-        let found = Minute(days_until(year, month, day) * MINUTES_PER_DAY + hour * 60 + minute);
-        (found.date() == (year, month, day)).then_some(found)
-    }
-
     /// Accepts only the canonical form, as written by `Display`.
     pub fn from_text(text: &str) -> Option<Minute> {
-        let digits = |from: usize, to: usize| text.get(from..to)?.parse().ok();
-        let found =
-            Minute::new(digits(0, 4)?, digits(4, 6)?, digits(6, 8)?, digits(9, 11)?, digits(11, 13)?)?;
+        let two_digits = |at: usize| text.get(at..at + 2)?.parse::<u8>().ok();
+        let year = text.get(..4)?.parse().ok()?;
+        let date = Date::from_calendar_date(year, two_digits(4)?.try_into().ok()?, two_digits(6)?).ok()?;
+        let time = date.with_hms(two_digits(9)?, two_digits(11)?, 0).ok()?.as_utc();
+
+        let found = Minute(u32::try_from(time.unix_timestamp() / 60).ok()?);
         (found.to_string() == text).then_some(found)
     }
 
     /// Formats as `2027-01-31 18:00 UTC`.
     pub fn in_words(self) -> String {
-        let ((year, month, day), minutes) = (self.date(), self.0 % MINUTES_PER_DAY);
-        format!("{year}-{month:02}-{day:02} {:02}:{:02} UTC", minutes / 60, minutes % 60)
+        let (year, month, day, hour, minute) = self.parts();
+        format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02} UTC")
     }
 
-    /// Year, month and day. Years are taken to begin in March, so that a leap day is the last of its year.
-    fn date(self) -> (u32, u32, u32) {
-        let days = self.0 / MINUTES_PER_DAY + DAYS_TO_1970;
-        let (era, day_of_era) = (days / DAYS_PER_ERA, days % DAYS_PER_ERA);
-        let leap_days = day_of_era / 1_460 + day_of_era / (DAYS_PER_ERA - 1);
-        let year_of_era = (day_of_era + day_of_era / 36_524 - leap_days) / 365;
-        let day_of_year = day_of_era - days_of_years(year_of_era);
-        let month = (5 * day_of_year + 2) / 153;
-        let day = day_of_year - days_of_months(month) + 1;
-        let (years, month) = if month < 10 { (0, month + 3) } else { (1, month - 9) };
-        (era * 400 + year_of_era + years, month, day)
+    /// The year, month, day, hour and minute.
+    fn parts(self) -> (i32, u8, u8, u8, u8) {
+        // A peer can send a minute after the end of the calendar.
+        let time = UtcDateTime::from_unix_timestamp(i64::from(self.0) * 60).unwrap_or(UtcDateTime::MAX);
+        (time.year(), time.month().into(), time.day(), time.hour(), time.minute())
     }
-}
-
-/// Days from 1 March of the year 0 to the Unix epoch.
-const DAYS_TO_1970: u32 = 719_468;
-
-/// After 400 years the calendar repeats itself.
-const DAYS_PER_ERA: u32 = 146_097;
-
-fn days_of_years(years: u32) -> u32 {
-    years * 365 + years / 4 - years / 100
-}
-
-/// Returns the number of days in the first `months` months, starting with March.
-fn days_of_months(months: u32) -> u32 {
-    (153 * months + 2) / 5
-}
-
-/// Returns the days since the Unix epoch.
-fn days_until(year: u32, month: u32, day: u32) -> u32 {
-    let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    let days = year / 400 * DAYS_PER_ERA + days_of_years(year % 400) + days_of_months(month);
-    days + day - 1 - DAYS_TO_1970
 }
 
 impl fmt::Display for Minute {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ((year, month, day), minutes) = (self.date(), self.0 % MINUTES_PER_DAY);
-        write!(f, "{year:04}{month:02}{day:02}T{:02}{:02}Z", minutes / 60, minutes % 60)
+        let (year, month, day, hour, minute) = self.parts();
+        write!(f, "{year:04}{month:02}{day:02}T{hour:02}{minute:02}Z")
     }
 }
 
@@ -118,18 +80,7 @@ mod tests {
         }
         assert_eq!(Minute::from_text("99991231T2359Z"), Some(Minute::LAST));
         assert_eq!(Minute::from_text("20270131T1800Z").unwrap().in_words(), "2027-01-31 18:00 UTC");
-    }
-
-    #[test]
-    fn every_day_of_eight_centuries_reads_back() {
-        let mut before = None;
-        for day in 0..293_000 {
-            let minute = Minute(day * MINUTES_PER_DAY + day % MINUTES_PER_DAY);
-            let text = minute.to_string();
-            assert_eq!(Minute::from_text(&text), Some(minute), "{text}");
-            assert!(before < Some(text.clone()), "{text}");
-            before = Some(text);
-        }
+        assert_eq!(Minute(u32::MAX).in_words(), "9999-12-31 23:59 UTC");
     }
 
     #[test]
@@ -151,7 +102,6 @@ mod tests {
         ] {
             assert_eq!(Minute::from_text(text), None, "{text}");
         }
-        assert_eq!(Minute::new(u32::MAX, u32::MAX, u32::MAX, u32::MAX, u32::MAX), None);
     }
 
     #[test]

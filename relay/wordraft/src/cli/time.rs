@@ -3,6 +3,8 @@
 use api::Ttl;
 use base::time::{Duration, Time};
 use node::wire::minute::Minute;
+use time::OffsetDateTime;
+use time::macros::format_description;
 use wordraft_relay::os::now;
 
 /// `7d`, `2027-01-31T18:00Z`, or with another offset from UTC and with seconds, as `date -Is` writes it.
@@ -22,30 +24,15 @@ fn parse_at(text: &str, now: Time) -> Result<Minute, String> {
     if end.time() <= now { Err(format!("{} is in the past", end.in_words())) } else { Ok(end) }
 }
 
+/// Parses a date and a time with an offset from UTC, and drops the seconds.
 fn time(text: &str) -> Option<Time> {
-    let (date, rest) = text.split_once(['T', ' '])?;
-    let (clock, behind, offset) = match rest.strip_suffix('Z') {
-        Some(clock) => (clock, false, "00:00"),
-        None => {
-            let sign = rest.find(['+', '-'])?;
-            (&rest[..sign], rest[sign..].starts_with('-'), &rest[sign + 1..])
-        }
-    };
-    let [year, month, day] = numbers(date, '-')?;
-    let [hour, minute] = numbers(clock, ':').or_else(|| {
-        let [hour, minute, _] = numbers(clock, ':').filter(|[_, _, second]| *second < 60)?;
-        Some([hour, minute])
-    })?;
-    let [hours, minutes] = numbers(offset, ':').filter(|[hours, minutes]| *hours < 24 && *minutes < 60)?;
-    let there = Minute::new(year, month, day, hour, minute)?.time();
-    let offset = Duration::from_secs(u64::from(hours * 60 + minutes) * 60);
-    Some(if behind { there + offset } else { Time::ZERO + there.since(Time::ZERO + offset) })
-}
-
-/// Parses exactly `N` unsigned numbers.
-fn numbers<const N: usize>(text: &str, between: char) -> Option<[u32; N]> {
-    let parts = text.split(between).map(|part| part.parse().ok().filter(|_| !part.starts_with('+')));
-    parts.collect::<Option<Vec<u32>>>()?.try_into().ok()
+    let format = format_description!(
+        version = 2,
+        "[year]-[month]-[day][first [T][ ]][hour]:[minute][optional [:[second]]][offset_hour sign:mandatory]:[offset_minute]"
+    );
+    let time = OffsetDateTime::parse(&text.replace('Z', "+00:00"), format).ok()?;
+    let minutes = u64::try_from(time.unix_timestamp() / 60).ok()?;
+    Some(Time::ZERO + Duration::from_secs(minutes * 60))
 }
 
 pub fn ago(at: Time) -> String {

@@ -98,7 +98,7 @@ fn check(line: &str) {
     let token = RoomToken::member(SECRET).to_text();
     for hidden in [SECRET, &token, KEY, VALUE, "morgiana"] {
         let bytes = hidden.as_bytes();
-        let hex = bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+        let hex = base::digits::hex(bytes);
         let numbers = format!("{bytes:?}");
         for shown in [hidden, &hex, numbers.trim_matches(['[', ']'])] {
             assert!(!line.to_lowercase().contains(shown), "{hidden} is told: {line}");

@@ -208,6 +208,7 @@ mod tests {
         for message in [
             &b"Content-Transfer-Encoding: Base64\r\n\r\ndGhlIGNh\r\nZsOp\r\n"[..],
             b"Content-Type: text/plain; charset=latin1\nContent-Transfer-Encoding: quoted-printable\n\nthe c= \naf=E9",
+            b"Content-Transfer-Encoding: quoted-printable\n\nthe=20caf\xC3\xA9",
             b"Content-Type: text/plain; format=flowed; delsp=yes\n\nthe ca \nf\xC3\xA9",
             b"Content-Type: text/plain; charset=utf-7\n\nthe caf+AOk-",
             b"Subject: undeclared\n\nthe caf\xE9",

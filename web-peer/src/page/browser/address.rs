@@ -356,9 +356,9 @@ pub fn former_slot() -> Option<FormerSlot> {
 /// that stay, so these are the members that the cluster waits for.
 fn change_closed_slots(change: impl FnOnce(&mut Vec<u32>)) -> Option<()> {
     // A hash keeps the room's name off the disk.
-    let [a, b, c, ..] = *Hash::of(RoomAddress::here().ok()?.room.as_str().as_bytes()).as_bytes();
+    let hash = Hash::of(RoomAddress::here().ok()?.room.as_str().as_bytes());
     let local = local()?;
-    let key = format!("{CLOSED_SLOTS_KEY} {a:02x}{b:02x}{c:02x}");
+    let key = format!("{CLOSED_SLOTS_KEY} {}", base::digits::hex(&hash.as_bytes()[..3]));
     let stored = local.get_item(&key).ok()?.unwrap_or_default();
     let mut slots = stored.split(' ').filter_map(|slot| slot.parse().ok()).collect();
     change(&mut slots);

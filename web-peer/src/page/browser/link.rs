@@ -67,8 +67,8 @@ pub async fn recall() {
 /// Tabs opened with the same link share a file. Two bytes of the hash do not reveal the secret.
 async fn keep(room: &RoomName, pass: &Pass) -> Result<(), JsValue> {
     let session = session().ok_or(JsValue::NULL)?;
-    let [a, b, ..] = *Hash::of(pass.to_string().as_bytes()).as_bytes();
-    let file = format!("link {room} {a:02x}{b:02x}");
+    let hash = Hash::of(pass.to_string().as_bytes());
+    let file = format!("link {room} {}", base::digits::hex(&hash.as_bytes()[..2]));
     storage::store(&session, &format!("{LINK_KEY}{room}"), &file, &pass.to_string()).await
 }
 

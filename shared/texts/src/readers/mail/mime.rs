@@ -14,8 +14,8 @@ use base::limits;
 use encoding_rs::{Encoding, UTF_8};
 use mail_parser::decoders::base64::base64_decode;
 use mail_parser::decoders::charsets::map::charset_decoder;
-use mail_parser::decoders::quoted_printable::quoted_printable_decode_char;
 use mail_parser::{Message, MessageParser, MimeHeaders as _};
+use quoted_printable::ParseMode;
 use std::borrow::Cow;
 
 #[derive(Default)]
@@ -266,19 +266,17 @@ fn decode_base64(body: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Keeps an unescaped `=`, for which the library's decoder rejects the whole body.
+/// Keeps an unescaped `=`, and the bytes that a sender has failed to escape.
 fn decode_quoted_printable(body: &[u8]) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(body.len());
-    for line in lines(body) {
-        let mut rest = line.trim_ascii_end().strip_suffix(b"=").unwrap_or(line);
-        while let Some(&first) = rest.first() {
-            let escaped = match rest {
-                [b'=', high, low, ..] => quoted_printable_decode_char(*high, *low),
-                _ => None,
-            };
-            bytes.push(escaped.unwrap_or(first));
-            rest = &rest[if escaped.is_some() { 3 } else { 1 }..];
+    // The decoder would drop such bytes, which are often letters.
+    let mut escaped = Vec::with_capacity(body.len());
+    for &byte in body {
+        if matches!(byte, b'\t' | b'\n' | b'\r' | b' '..=b'~') {
+            escaped.push(byte);
+        } else {
+            escaped.push(b'=');
+            escaped.extend(base::digits::hex(&[byte]).bytes());
         }
     }
-    bytes
+    quoted_printable::decode(escaped, ParseMode::Robust).expect("only the strict mode rejects input")
 }

@@ -1,6 +1,7 @@
 //! Writes the numbers and dates of spreadsheets in one notation, regardless of the file's locale.
 
 use std::collections::BTreeMap;
+use time::Date;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Format {
@@ -40,7 +41,7 @@ impl Formats {
         let format = self.formats.get(format).copied().unwrap_or_default();
         match stored.trim().parse::<f64>() {
             Ok(days) if format != Format::Number && (0.0..DAYS_MAX).contains(&days) => {
-                date_time(days, self.epoch_offset, format)
+                date_time(days, self.epoch_offset, format).unwrap_or_else(|| number(stored))
             }
             _ => number(stored),
         }
@@ -78,7 +79,7 @@ pub fn iso_duration(stored: &str) -> Option<String> {
     let (hours, rest) = stored.strip_prefix("PT")?.strip_suffix('S')?.split_once('H')?;
     let (minutes, seconds) = rest.split_once('M')?;
     let [hours, minutes, seconds] = [hours, minutes, seconds].map(|part| part.parse::<f64>().ok());
-    Some(date_time(hours? / 24.0 + minutes? / 1440.0 + seconds? / 86_400.0, 0.0, Format::Duration))
+    date_time(hours? / 24.0 + minutes? / 1440.0 + seconds? / 86_400.0, 0.0, Format::Duration)
 }
 
 /// The first serial date after the year 9999.
@@ -114,7 +115,8 @@ fn custom_format(code: &str) -> Format {
     Format::Number
 }
 
-fn date_time(days: f64, epoch_offset: f64, format: Format) -> String {
+/// Returns `None` for a date after the year 9999.
+fn date_time(days: f64, epoch_offset: f64, format: Format) -> Option<String> {
     let seconds = (days * 86_400.0).round() as u64;
     let (mut day, mut hour) = (seconds / 86_400, seconds / 3600);
     let has_date = format == Format::Date && day > 0;
@@ -127,31 +129,21 @@ fn date_time(days: f64, epoch_offset: f64, format: Format) -> String {
         (minute, 0) => format!("{hour:02}:{minute:02}"),
         (minute, second) => format!("{hour:02}:{minute:02}:{second:02}"),
     };
-    if has_date { format!("{} {time}", date(day)) } else { time }
+    Some(if has_date { format!("{} {time}", date(day)?) } else { time })
 }
 
 /// Formats a serial date. Day 1 is 1900-01-01, and 1900 is a leap year: Excel keeps that bug from Lotus 1-2-3.
-fn date(day: u64) -> String {
-    let start = |year: u64| {
-        let leap_days = |year: u64| year / 4 - year / 100 + year / 400;
-        (year - 1900) * 365 + leap_days(year - 1) - leap_days(1899) + u64::from(year > 1900)
-    };
-    let mut day = day.saturating_sub(1);
-    let mut year = 1900 + day / 365;
-    while start(year) > day {
-        year -= 1;
+fn date(day: u64) -> Option<String> {
+    /// The Julian day of 1899-12-31.
+    const DAY_ZERO: i32 = 2_415_020;
+    const FALSE_LEAP_DAY: u64 = 60;
+    if day == FALSE_LEAP_DAY {
+        return Some("1900-02-29".to_owned());
     }
-    day -= start(year);
-    let february = 28 + start(year + 1) - start(year) - 365;
-    let mut month = 1;
-    for length in [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30] {
-        if day < length {
-            break;
-        }
-        day -= length;
-        month += 1;
-    }
-    format!("{year}-{month:02}-{:02}", day + 1)
+
+    let days = i32::try_from(day - u64::from(day > FALSE_LEAP_DAY)).ok()?;
+    let (year, month, day) = Date::from_julian_day(DAY_ZERO.checked_add(days)?).ok()?.to_calendar_date();
+    Some(format!("{year}-{:02}-{day:02}", u8::from(month)))
 }
 
 #[cfg(test)]
@@ -168,6 +160,7 @@ mod tests {
             ("0.30000000000000004", 0, "0.3"),
             ("1.5E+20", 0, "1.5E20"),
             ("59", 1, "1900-02-28"),
+            ("60", 1, "1900-02-29"),
             ("61", 1, "1900-03-01"),
             ("44197", 1, "2021-01-01"),
             ("45351.5", 1, "2024-02-29 12:00"),
@@ -182,6 +175,7 @@ mod tests {
         }
         let formats = Formats { epoch_offset: 1462.0, ..formats };
         assert_eq!(formats.display("42735", 1), "2021-01-01");
+        assert_eq!(formats.display("2958465", 1), "2958465");
     }
 
     #[test]

@@ -33,7 +33,7 @@ fn random_key() -> String {
     let crypto =
         window().and_then(|window| window.crypto().ok()).expect("every browser has it, even without TLS");
     crypto.get_random_values_with_u8_array(&mut bytes).expect("these are few bytes");
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    base::digits::hex(&bytes)
 }
 
 impl Pupil {

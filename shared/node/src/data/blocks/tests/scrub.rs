@@ -36,7 +36,7 @@ fn everything_that_is_held_is_read_once_in_a_period() {
         read.push(scrubs(&mut story, due.since(now)).expect("it is due"));
         let began = *first_at.get_or_insert(story.desk.env.now);
         let passed = story.desk.env.now.since(began);
-        assert_eq!(passed, period / blocks.into() * (read.len() as u32 - 1), "evenly");
+        assert_eq!(passed, period / u32::from(blocks) * (read.len() as u32 - 1), "evenly");
         assert!(scrubs(&mut story, Duration::from_secs(100)).is_some(), "nothing else while the disk reads");
         assert_eq!(story.desk.ready.blocks.len(), 1);
         story.desk.env.now = due;
