@@ -85,6 +85,8 @@ pub struct TextOfFile {
     pub origin: Origin,
     /// Warnings about content that is missing or may be wrong.
     pub notes: Vec<String>,
+    /// Whether the encoding is a guess, or some bytes are not valid in it. The user may then choose another.
+    pub is_encoding_doubtful: bool,
     /// Sample words that would differ in another encoding.
     pub foreign: Vec<String>,
     /// Such as the sender of an e-mail.

@@ -252,7 +252,16 @@ impl TextSink for PageSink<'_> {
             fields.insert(sources::TABLE.to_owned(), tables.of(&text.name));
         }
         let labels = text.remarks.iter().find_map(Remark::labels).map(Labels::encode);
-        let extracted = TextOfFile { name: text.name, origin, notes, foreign: text.foreign, fields, labels };
+        let is_encoding_doubtful = about.encoding.is_some_and(|found| found.is_doubtful());
+        let extracted = TextOfFile {
+            name: text.name,
+            origin,
+            notes,
+            is_encoding_doubtful,
+            foreign: text.foreign,
+            fields,
+            labels,
+        };
         self.messages.push((FromFiles::Text(extracted), content));
         Ok(())
     }
@@ -262,7 +271,7 @@ impl TextSink for PageSink<'_> {
             name: name.to_owned(),
             message: why.to_string(),
             hint: why.hint().to_owned(),
-            wants_encoding: matches!(why, Refusal::UnclearEncoding { .. }),
+            wants_encoding: matches!(why, Refusal::FullOfNuls),
         };
         self.messages.push((FromFiles::Refused(refused), Attachment::None));
         Ok(())

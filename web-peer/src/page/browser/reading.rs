@@ -9,7 +9,7 @@ use futures_util::StreamExt as _;
 use node::state_machine::Origin;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use texts::{HEAD_BYTES, Kind, WINDOW_BYTES};
+use texts::{HEAD_BYTES, Kind};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, MessageEvent, Worker};
 
@@ -133,20 +133,27 @@ async fn read_utf8(file: &InputFile, blob: &Blob, is_plain: IsPlain) -> Result<O
     if encoding.is_some() || !is_plain(name, &head[mark..]) {
         return Ok(None);
     }
+
+    // The file worker guesses other encodings, and reports the bytes that it cannot decode.
     let mut at = mark as u64;
     let mut encoding = None;
-    while at < content.size() && encoding.is_none() {
+    while at < content.size() {
         let piece = content.read(at, SLICE_BYTES).await?;
-        if let Some(first) = piece.iter().position(|byte| !byte.is_ascii()) {
-            // As in the file worker, the window that starts at the first non-ASCII byte determines the encoding.
-            let window = content.read(at + first as u64, WINDOW_BYTES).await?;
-            match std::str::from_utf8(&window) {
-                Err(error) if error.error_len().is_some() || window.len() < WINDOW_BYTES => return Ok(None),
-                _ => encoding = Some("UTF-8".to_owned()),
-            }
+        let valid_bytes = match str::from_utf8(&piece) {
+            Ok(text) => text.len(),
+            // A slice may end within a character, with which the next one then begins.
+            Err(error) if error.error_len().is_none() => error.valid_up_to(),
+            Err(_) => 0,
+        };
+        if valid_bytes == 0 {
+            return Ok(None);
         }
-        at += SLICE_BYTES as u64;
+        if encoding.is_none() && !piece.is_ascii() {
+            encoding = Some("UTF-8".to_owned());
+        }
+        at += valid_bytes as u64;
     }
+
     let origin = Origin {
         kind: Kind::Plain.to_string(),
         encoding,
@@ -159,6 +166,7 @@ async fn read_utf8(file: &InputFile, blob: &Blob, is_plain: IsPlain) -> Result<O
         name: name.clone(),
         origin,
         notes: Vec::new(),
+        is_encoding_doubtful: false,
         foreign: Vec::new(),
         fields: Default::default(),
         labels: None,

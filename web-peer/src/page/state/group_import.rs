@@ -194,7 +194,8 @@ impl GroupImport {
     async fn finish(&mut self, file: usize, (mut text, _): ReadText) -> Result<Taken, Ended> {
         self.report(false);
         let origin = text.origin;
-        let guess = origin.encoding.clone().filter(|_| origin.is_guess).map(|name| (name, text.foreign));
+        let guess =
+            origin.encoding.clone().filter(|_| text.is_encoding_doubtful).map(|name| (name, text.foreign));
         let storing = self.storing.as_mut().ok_or_else(stopped)?;
         let Done::Stored { table, is_new, notes } =
             ask(storing, Step::Finish(origin), Attachment::None).await?

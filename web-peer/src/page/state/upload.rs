@@ -276,7 +276,8 @@ impl Controller {
         on_progress: Box<dyn Fn(UploadProgress)>,
     ) -> Result<Taken, RequestError> {
         let origin = text.origin;
-        let guess = origin.encoding.clone().filter(|_| origin.is_guess).map(|name| (name, text.foreign));
+        let guess =
+            origin.encoding.clone().filter(|_| text.is_encoding_doubtful).map(|name| (name, text.foreign));
         let row = Some(text.fields).filter(|_| details.is_none());
         let options =
             UploadOptions { name: text.name, retention: Retention::Keep, origin: Some(origin), details };

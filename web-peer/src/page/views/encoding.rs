@@ -1,4 +1,4 @@
-//! Asks the user for the encoding of files when detection is uncertain or fails.
+//! Asks the user for the encoding of files if it is a guess, or does not fit their bytes.
 
 use crate::page::browser::format::plural;
 use crate::page::state::controller::Controller;
@@ -14,6 +14,7 @@ const ENCODINGS: &[(&str, &str)] = &[
     ("iso-8859-2", "Central Europe (ISO 8859-2)"),
     ("windows-1251", "Cyrillic (Windows-1251)"),
     ("koi8-u", "Cyrillic (KOI8)"),
+    ("x-mac-cyrillic", "Cyrillic (old Mac)"),
     ("ibm866", "Cyrillic (DOS 866)"),
     ("windows-1253", "Greek (Windows-1253)"),
     ("windows-1254", "Turkish (Windows-1254)"),
@@ -26,9 +27,11 @@ const ENCODINGS: &[(&str, &str)] = &[
     ("big5", "Chinese, traditional (Big5)"),
     ("shift_jis", "Japanese (Shift JIS)"),
     ("euc-jp", "Japanese (EUC)"),
+    ("iso-2022-jp", "Japanese (ISO-2022-JP)"),
     ("euc-kr", "Korean (EUC)"),
     ("utf-8", "Unicode (UTF-8)"),
     ("utf-16le", "Unicode (UTF-16)"),
+    ("utf-16be", "Unicode (UTF-16, big-endian)"),
 ];
 
 pub fn encoding_question(controller: &Controller, question: &EncodingQuestion) -> Html {
@@ -48,7 +51,7 @@ pub fn encoding_question(controller: &Controller, question: &EncodingQuestion) -
         <div {key} class="question" role="status">
             <p>
                 if let Some(encoding) = &question.encoding {
-                    { format!("{files} read as {}, which is a guess. Are these words right? ", name_of(encoding)) }
+                    { format!("{files} read as {}, which may be wrong. Are these words right? ", name_of(encoding)) }
                     <strong translate="no">{ shown }</strong>
                 } else {
                     { format!("{files} not counted, because the encoding is unknown: {shown}") }
