@@ -113,16 +113,14 @@ async fn a_failed_save_is_retried_at_the_next_admission() {
     let relay = hub_in(directory.path(), false);
     std::fs::create_dir(&obstacle).unwrap();
     let (room, cluster) = (RoomName::default(), ClusterId::from_bytes([7; 10]));
-    let founder = relay.attach(&room, tab(1, Claim::Fresh { proposed: cluster })).unwrap();
-    founder.handle(ClientFrame::Founded).unwrap();
-    assert_eq!(founder.handle(ClientFrame::Reserve), Err(Refusal::NotRecorded));
+    assert_eq!(relay.attach(&room, tab(1, Claim::Member(cluster))).err(), Some(Refusal::NotRecorded));
     std::fs::remove_dir(&obstacle).unwrap();
     let _second = relay.attach(&room, tab(2, Claim::Member(cluster))).unwrap();
     assert_eq!(in_memory(directory.path()), 1);
 }
 
 #[tokio::test]
-async fn no_member_is_welcomed_before_the_owner_is_saved() {
+async fn no_reservation_is_confirmed_before_it_is_saved() {
     let directory = tempfile::tempdir().unwrap();
     let hub = hub_in(directory.path(), false);
     let room = RoomName::default();
@@ -132,15 +130,21 @@ async fn no_member_is_welcomed_before_the_owner_is_saved() {
     let Ok(RelayFrame::Welcome(_)) = founder.next().await else { panic!("a founder is welcome") };
     founder.handle(ClientFrame::Founded).unwrap();
     assert_eq!(founder.next().await, Ok(RelayFrame::Founded));
-    founder
-        .handle(ClientFrame::Profile(Profile { votes: true, ..Profile::new("Ash", Kind::Server) }))
-        .unwrap();
 
-    let path = directory.path().to_owned();
     directory.close().unwrap();
     assert_eq!(founder.handle(ClientFrame::Reserve), Err(Refusal::NotRecorded));
     assert!(founder.is_silent());
-    drop(founder);
+}
+
+#[tokio::test]
+async fn no_member_is_welcomed_before_the_owner_is_saved() {
+    let directory = tempfile::tempdir().unwrap();
+    let hub = hub_in(directory.path(), false);
+    let room = RoomName::default();
+    let cluster = ClusterId::from_bytes([7; 10]);
+
+    let path = directory.path().to_owned();
+    directory.close().unwrap();
     let member = Claim::Member(cluster);
     assert_eq!(hub.attach(&room, admitted(1, member.clone())).err(), Some(Refusal::NotRecorded));
 
