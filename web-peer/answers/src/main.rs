@@ -16,7 +16,7 @@ mod tidying;
 
 use bridge::answers::{FromAnswers, ToAnswers};
 use bridge::failure::report_panics;
-use bridge::{Attachment, READY, from_value, post, post_with};
+use bridge::{Attachment, from_value, on_demand, post, post_with};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
@@ -84,7 +84,7 @@ fn main() {
 
     let scope: DedicatedWorkerGlobalScope = js_sys::global().unchecked_into();
     scope.set_onmessage(Some(on_message.into_js_value().unchecked_ref()));
-    let _torn_down = scope.post_message(&READY.into());
+    on_demand::announce(&scope);
 }
 
 async fn serve(mut room: Room, mut requests: UnboundedReceiver<(u32, String)>, awaited: Awaited) {

@@ -27,8 +27,6 @@ pub enum FromAnswers {
     Unknown {
         id: u32,
     },
-    /// Never sent. It keeps the number of `Crashed` for a tab of 0.4.0, which loads this worker after its relay was upgraded.
-    Reserved,
     Crashed {
         message: String,
     },

@@ -22,9 +22,6 @@ pub enum ToFiles {
     WriteSheet(OwnedSheet, Vec<[String; 2]>),
     /// Like `Read`, but the rows of a table arrive as [`FromFiles::Rows`], followed by an empty text.
     ReadGroups { name: String, encoding: Option<String>, choice: Option<String> },
-    /// Asks for [`FromFiles::Progress`] and [`FromFiles::Labels`] from now on. A tab of an earlier release, which may load this worker,
-    /// does not know those messages.
-    ReportAll,
 }
 
 /// A [`Sheet`] that can be kept for a later click, and sent to this worker.
@@ -75,8 +72,6 @@ pub enum FromFiles {
     Rows(Group),
     /// So many bytes of a long table have been read for its preview.
     Progress(u64),
-    /// The next text is a transcript, and these are its encoded labels.
-    Labels(Vec<u8>),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -91,8 +86,7 @@ pub struct TextOfFile {
     pub foreign: Vec<String>,
     /// Such as the sender of an e-mail.
     pub fields: TextFields,
-    /// They travel as [`FromFiles::Labels`].
-    #[serde(skip)]
+    /// The encoded labels of a transcript.
     pub labels: Option<Vec<u8>>,
 }
 

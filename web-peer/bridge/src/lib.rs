@@ -12,6 +12,7 @@ pub mod files;
 pub mod import;
 mod message;
 mod node_worker;
+pub mod on_demand;
 
 pub use message::{Attachment, BUILDING, READY, fits, from_value, in_pieces, post, post_with};
 pub use node_worker::*;

@@ -5,7 +5,7 @@ mod choice;
 mod groups;
 
 use bridge::files::{Choice, FromFiles, OwnedSheet, RefusedFile, TextOfFile, TextsOfJob, ToFiles};
-use bridge::{Attachment, READY, from_value, post, post_with};
+use bridge::{Attachment, from_value, on_demand, post, post_with};
 use js_sys::{Array, Uint8Array};
 use node::sources::{self, TableNames};
 use node::state_machine::{FIELDS_MAX, Job, JobState, Origin};
@@ -35,15 +35,10 @@ fn main() {
         let _torn_down = post(&target, &FromFiles::Crashed);
     });
     let target = scope.clone();
-    let mut reports_all = false;
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
         let _torn_down = match from_value(&event.data()) {
             Ok((ToFiles::Read { name, encoding, choice }, Attachment::Blob(blob))) => {
-                read(&target, &name, encoding.as_deref(), choice.as_deref(), blob, reports_all)
-            }
-            Ok((ToFiles::ReportAll, _)) => {
-                reports_all = true;
-                Ok(())
+                read(&target, &name, encoding.as_deref(), choice.as_deref(), blob)
             }
             Ok((ToFiles::ReadGroups { name, encoding, choice }, Attachment::Blob(blob))) => {
                 let chosen = choice::parse(choice.as_deref());
@@ -66,7 +61,7 @@ fn main() {
     });
     scope.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
     on_message.forget();
-    let _torn_down = scope.post_message(&READY.into());
+    on_demand::announce(&scope);
 }
 
 fn read(
@@ -75,7 +70,6 @@ fn read(
     encoding: Option<&str>,
     choice: Option<&str>,
     blob: Blob,
-    reports_all: bool,
 ) -> Result<(), JsValue> {
     let chosen = choice::parse(choice);
     let extraction = choice::extraction(&chosen, encoding);
@@ -83,8 +77,7 @@ fn read(
 
     // Extracting the text of a long table would only show that it is one.
     let is_long_table = choice.is_none() && choice::is_long_table(name, blob.size());
-    let watcher = reports_all.then_some(target);
-    let mut preview = if is_long_table { preview_of(&extraction, name, &blob, watcher) } else { None };
+    let mut preview = if is_long_table { preview_of(&extraction, name, &blob, Some(target)) } else { None };
     if preview.is_none() {
         if let Err(why) = extraction.read(name, BlobFile::new(blob.clone()), &mut sink) {
             let _never_fails = sink.refused(name, why);
@@ -97,12 +90,7 @@ fn read(
     if let Some(json) = preview {
         sink.messages = vec![(FromFiles::Preview(json), Attachment::None)];
     }
-    for (mut message, text) in sink.messages {
-        if let FromFiles::Text(text) = &mut message
-            && let Some(labels) = text.labels.take().filter(|_| reports_all)
-        {
-            post(target, &FromFiles::Labels(labels))?;
-        }
+    for (message, text) in sink.messages {
         post_with(target, &message, text)?;
     }
     post(target, &FromFiles::Done)

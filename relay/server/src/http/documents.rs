@@ -402,7 +402,7 @@ pub struct RemoveParameters {
     params(("document" = DocumentId, Path, description = "The text's id"), RemoveParameters),
     responses(
         (status = 204, description = "Deleted"),
-        (status = 409, description = "`conflict`: a running job is counting the text. A count that a question has started is cancelled instead. Or a member's program is too old for `keep_results`"),
+        (status = 409, description = "`conflict`: a running job is counting the text. A count that a question has started is cancelled instead."),
     ),
 )]
 pub async fn remove(

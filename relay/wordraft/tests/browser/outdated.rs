@@ -37,3 +37,28 @@ async fn an_outdated_page_reloads_once() {
     assert_eq!(tab.run("return window.isSecond").await, true, "it is not loaded again and again");
     tab.screenshot("outdated").await;
 }
+
+/// Starts a worker without naming a version, and returns its first message or its error.
+const START_WORKER: &str = "
+    return new Promise((done) => {
+        const worker = new Worker(arguments[0]);
+        worker.onmessage = ({ data }) => done(data);
+        worker.onerror = (error) => {
+            error.preventDefault();
+            done(error.message);
+        };
+    });";
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_worker_tells_a_page_of_another_version_to_reload() {
+    let relay = TestRelay::start(0).await;
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.relay.link).await;
+    tab.joined().await;
+
+    for script in ["/files_loader.js", "/answers_loader.js"] {
+        let said = tab.run_with(START_WORKER, vec![script.into()]).await;
+        assert!(said.as_str().is_some_and(|said| said.contains("out of date: reload")), "{script}: {said}");
+    }
+}

@@ -3,7 +3,7 @@
 use super::{relays, saving};
 use bridge::failure::{message_of, text_of};
 use bridge::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
-use bridge::{Attachment, BUILDING, READY, UploadProgress, from_value, post_with};
+use bridge::{Attachment, BUILDING, READY, UploadProgress, from_value, on_demand, post_with};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
 use node::state_machine::Origin;
@@ -219,7 +219,7 @@ impl Files {
     }
 
     pub async fn start_script(script: &str, on_wait: OnWait<'_>) -> Result<Files, String> {
-        let worker = Worker::new(&crate::site::url_of(script)).map_err(|thrown| text_of(&thrown))?;
+        let worker = on_demand::start(&crate::site::url_of(script)).map_err(|thrown| text_of(&thrown))?;
         let (sender, told) = unbounded();
         let broken = sender.clone();
         // The receiver may have been dropped.
@@ -275,25 +275,20 @@ async fn read(
     blob: &Blob,
     on_progress: Option<&dyn Fn(UploadProgress)>,
 ) -> Option<Vec<Found>> {
-    if on_progress.is_some() {
-        files.send(&ToFiles::ReportAll, Attachment::None);
-    }
     let InputFile { name, encoding, choice, .. } = file.clone();
     if !files.ask(&ToFiles::Read { name, encoding, choice }, blob) {
         return None;
     }
     let mut texts = Vec::new();
-    let mut labels = None;
     loop {
         match files.hear().await? {
-            (FromFiles::Labels(encoded), _) => labels = Some(encoded),
-            (FromFiles::Text(text), content) => {
-                texts.push(Found::Text((TextOfFile { labels: labels.take(), ..text }, content)))
-            }
+            (FromFiles::Text(text), content) => texts.push(Found::Text((text, content))),
             (FromFiles::Refused(refused), _) => texts.push(Found::Refused(refused)),
             (FromFiles::Preview(json), _) => texts.push(Found::Table(json)),
             (FromFiles::Progress(read), _) => {
-                on_progress?(UploadProgress { bytes: blob.size() as u64, bytes_stored: read })
+                if let Some(on_progress) = on_progress {
+                    on_progress(UploadProgress { bytes: blob.size() as u64, bytes_stored: read });
+                }
             }
             (FromFiles::Done, _) => return Some(texts),
             _ => return None,

@@ -5,7 +5,7 @@ use crate::page::browser::address::OWN_ANSWERS;
 use crate::page::browser::lifecycle::{self, Listener};
 use crate::site::{is_site, url_of};
 use bridge::answers::{FromAnswers, ToAnswers};
-use bridge::{Attachment, READY, from_value, post, post_with};
+use bridge::{Attachment, READY, from_value, on_demand, post, post_with};
 use futures_channel::oneshot;
 use futures_util::FutureExt as _;
 use gloo_timers::callback::Timeout;
@@ -113,7 +113,7 @@ impl Answers {
 
         // A page that only views has no node.
         let node = self.controller.as_ref().and_then(Controller::client);
-        let Some(worker) = node.and_then(|_| Worker::new(&url_of(ANSWERS_SCRIPT)).ok()) else {
+        let Some(worker) = node.and_then(|_| on_demand::start(&url_of(ANSWERS_SCRIPT)).ok()) else {
             return self.pending.clear();
         };
         let on_message =
@@ -149,7 +149,7 @@ impl Answers {
                 }
             }
             Ok((FromAnswers::Unknown { id }, _)) => _ = self.pending.remove(&id),
-            Ok((FromAnswers::Reserved | FromAnswers::Imported(_), _)) => {}
+            Ok((FromAnswers::Imported(_), _)) => {}
             Ok((FromAnswers::Crashed { message }, _)) => self.fail(&message),
             Err(error) => self.fail(&error.to_string()),
         }
