@@ -13,7 +13,7 @@ pub use rust_api::can_list as can_list_additions;
 
 use crate::test::{filters, lints};
 use crate::workspace::{self, Workspace, note, output_of, printed_by};
-use anyhow::{Error, bail, ensure};
+use anyhow::{Error, ensure};
 use listing::Listing;
 use std::path::PathBuf;
 
@@ -39,24 +39,21 @@ pub fn check_additions(workspace: &Workspace) -> anyhow::Result<()> {
     additions::check(&rust_api::list(workspace, &libraries)?, &released, &listed)
 }
 
+/// Fails unless the product's code is that of `commit`. The tests may be newer.
+pub fn ensure_checked_out(workspace: &Workspace, commit: &str) -> anyhow::Result<()> {
+    let mut diff = workspace.command("git");
+    diff.args(["diff", "--quiet", commit, "--", "shared", "relay", "bindings"]);
+    diff.args([":!*/tests/*", ":!relay/testkit"]);
+    ensure!(
+        output_of(&mut diff).is_some(),
+        "the source code is not that of {commit}: check that commit out, and try again"
+    );
+    Ok(())
+}
+
 /// Replaces all listings with those of `commit`, which must be checked out, and must not break the previous release.
 pub fn record(workspace: &Workspace, commit: &str) -> anyhow::Result<()> {
-    let mut diff = workspace.command("git");
-    if output_of(diff.args([
-        "diff",
-        "--quiet",
-        commit,
-        "--",
-        "shared",
-        "relay",
-        "bindings",
-        ":!*/tests/*",
-        ":!relay/testkit",
-    ]))
-    .is_none()
-    {
-        bail!("the source code is not that of {commit}: check that commit out, and try again");
-    }
+    ensure_checked_out(workspace, commit)?;
     let mut tests = workspace.native(&["test", "--bins", "--test", "servers", "--test", "commands"]);
     filters::add(&mut tests, &[], &[TESTS])?;
     workspace::check(tests.env(listing::RECORD, commit))?;

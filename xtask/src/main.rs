@@ -54,7 +54,8 @@ Outside CI, commands ask before they install a system package. --yes allows it i
   screenshots                  take the pictures of the README and the manual again
   sim [ARGS]                   run a release build of the simulator (for example: sim --seeds 1000)
   upgrade-test [--rounds N]    test a rolling upgrade from the latest release, under load
-  store COMMIT                 save small samples that a release's own code writes, for the compatibility tests
+  store COMMIT                 save small samples of what the release that is checked out stores, for the compatibility tests
+  store --old-levels           save the samples of levels 1 to 6 again, which release 0.5.0 writes
   record COMMIT                list the commands, answers, routes and functions of the release that is checked out
   fuzz [TARGET] [--seconds N]  fuzz the decoders and the counter, ten minutes per target
   compilers                    check that builds from two compilers count alike
@@ -120,9 +121,6 @@ fn dispatch(arguments: &[String], may_install: bool) -> anyhow::Result<ExitCode>
             Err(message) => return Ok(usage_error(&message)),
         },
         ("check", []) => return Ok(test::test(workspace, &Selection::Static)),
-        // Released names, which scripts may still use.
-        ("ci", []) => return Ok(test::test(workspace, &Selection::All)),
-        ("test-packages", []) => return dispatch(&["test", "packages"].map(str::to_owned), may_install),
         ("clippy", []) => test::lints::clippy(workspace)?,
         ("tools", []) => {
             page::ensure_target(workspace)?;
@@ -148,8 +146,9 @@ fn dispatch(arguments: &[String], may_install: bool) -> anyhow::Result<ExitCode>
             Ok(options) => fuzz::fuzz(workspace, &options)?,
             Err(message) => return Ok(usage_error(&message)),
         },
+        ("store", _) if rest == ["--old-levels"] => released::keep_old_levels(workspace)?,
         ("store", [commit]) => released::keep_store(workspace, commit)?,
-        ("store", _) => bail!("store takes the commit of a release"),
+        ("store", _) => bail!("store takes the commit of the release that is checked out, or --old-levels"),
         ("record", [commit]) => compatibility::record(workspace, commit)?,
         ("record", _) => bail!("record takes the commit of the release that is checked out"),
         ("upgrade-test", _) => released::upgrade_test(workspace, rest)?,

@@ -3,14 +3,17 @@
 use crate::release::file_ending;
 use crate::test::filters;
 use crate::workspace::{Step, Workspace, check, note};
-use crate::{os, test_tools};
+use crate::{compatibility, os, test_tools};
 use anyhow::{Context, bail};
 use std::path::PathBuf;
 use std::process::Stdio;
 
 /// The latest commit that counts as released.
-const LATEST: &str = "4eac04f5";
-const DRIVER_TEST: &str = "relay/raft-driver/tests/stores.rs";
+const LATEST: &str = "73bc5475";
+
+/// Release 0.5.0, the last that `--level-max` can keep below level 7.
+const WITH_OLD_LEVELS: &str = "73bc5475";
+const OLD_LEVEL_TESTS: &str = "stores::migrate::";
 
 /// Repeatedly upgrades a cluster from the latest release to the working tree.
 pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
@@ -38,30 +41,40 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
 
 /// Has a release's own code write samples of its formats, as fixtures for the compatibility tests.
 pub fn keep_store(workspace: &Workspace, commit: &str) -> anyhow::Result<()> {
+    compatibility::ensure_checked_out(workspace, commit)?;
     let released = program(workspace, commit)?;
     let chromium = test_tools::chromium(workspace)?;
     let step =
         Step::begin("Stores", "texts, counts and keys, as servers and a tab of this release store them");
     for test in ["servers", "browser"] {
         let mut command = workspace.native(&["test", "--test", test]);
-        filters::add(&mut command, &["--ignored"], &["a_store_is_made"])?;
+        filters::add(&mut command, &["--ignored", "--skip", OLD_LEVEL_TESTS], &["a_store_is_made"])?;
         command.env("RELEASED", &released).env("RELEASE", commit);
         check(command.envs(chromium.variables()))?;
     }
     note("relay/wordraft/tests/stores");
-    // These two samples are written by libraries, so their tests run in the release's own tree.
-    let source = source(workspace, commit);
-    std::fs::copy(workspace.root().join(DRIVER_TEST), source.join(DRIVER_TEST))?;
-    for (package, test, variable, sample) in [
-        ("simulator", "released", "RELEASE", format!("proofs/simulator/released/{commit}.txt")),
-        ("wordraft-raft-driver", "stores", "STORE", format!("relay/raft-driver/tests/stores/{commit}.log")),
+
+    // These two samples are written by libraries, which is why the release must be checked out.
+    for (test, variable, sample) in [
+        ("released", "RELEASE", format!("proofs/simulator/released/{commit}.txt")),
+        ("stores", "STORE", format!("relay/raft-driver/tests/stores/{commit}.log")),
     ] {
-        let mut cargo =
-            workspace.cargo(&["test", "--locked", "--package", package, "--test", test, "--", "--ignored"]);
-        cargo.env_remove("CARGO_TARGET_DIR").env(variable, workspace.root().join(&sample));
-        check(cargo.current_dir(&source))?;
+        let mut cargo = workspace.native(&["test", "--test", test]);
+        check(cargo.args(["--", "--ignored"]).env(variable, workspace.root().join(&sample)))?;
         note(&sample);
     }
+    step.done();
+    Ok(())
+}
+
+/// Has release 0.5.0 write the samples that the tests of the conversion open.
+pub fn keep_old_levels(workspace: &Workspace) -> anyhow::Result<()> {
+    let released = program(workspace, WITH_OLD_LEVELS)?;
+    let step = Step::begin("Stores", "clusters that have stopped at levels 1 to 6");
+    let mut command = workspace.native(&["test", "--test", "servers"]);
+    filters::add(&mut command, &["--ignored"], &[OLD_LEVEL_TESTS])?;
+    check(command.env("RELEASED", released).env("RELEASE", WITH_OLD_LEVELS))?;
+    note("relay/wordraft/tests/stores/migrate");
     step.done();
     Ok(())
 }
