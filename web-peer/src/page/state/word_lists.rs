@@ -6,7 +6,6 @@ use crate::page::browser::reading::{Found, InputFile, Plain, Reading};
 use api::WORD_LIST_PREFIX;
 use bridge::UploadOptions;
 use bridge::files::Choice;
-use node::api::{Reply, Request};
 use node::state_machine::Retention;
 
 /// The id and name of each list, without those that a command has sent for one question.

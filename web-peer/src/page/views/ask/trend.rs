@@ -426,7 +426,7 @@ fn texts_of(
 ) -> Option<String> {
     let is_table =
         |id: &String| id.parse().is_ok_and(|id| model.table_of(id).is_some_and(|table| table.id == id));
-    if !point.documents.iter().any(Document::is_table) {
+    if !point.documents.iter().any(is_table) {
         return Some(point.documents.join(","));
     }
 

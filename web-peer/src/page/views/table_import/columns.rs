@@ -8,7 +8,6 @@ use crate::page::state::group_import;
 use crate::page::state::model::Model;
 use crate::page::state::rereading::reading_as;
 use crate::page::widgets::markup::value_of;
-use base::limits;
 use bridge::files::Choice;
 use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX};
 use std::collections::BTreeSet;
