@@ -1,42 +1,24 @@
-//! Compares the libraries with the listings of the last release in `xtask/compatibility`, and records a new release.
+//! Compares the Python and npm packages with the listings of the last release in `xtask/compatibility`, and records a new release.
 //!
 //! The commands, their answers and the HTTP API are compared by ordinary tests, whose names contain [`TESTS`].
 
-mod additions;
-mod exhaustive;
 mod listing;
-mod rust_api;
-mod rust_program;
-mod rust_syntax;
 
-pub use rust_api::can_list as can_list_additions;
-
-use crate::test::{filters, lints};
+use crate::test::filters;
 use crate::workspace::{self, Workspace, note, output_of, printed_by};
 use anyhow::{Error, ensure};
 use listing::Listing;
 use std::path::PathBuf;
 
-/// The promise does not cover modules of this name.
-const INTERNAL: &str = "internal";
-
 const TESTS: &str = "of_the_last_release_are_kept";
 
-/// Fails if the Python package, the npm package or a crate no longer offers what the last release did.
+/// Fails if the Python package or the npm package no longer offers what the last release did.
 pub fn check(workspace: &Workspace) -> anyhow::Result<()> {
-    let results = [python(workspace, None), javascript(workspace, None), rust(workspace, None)];
+    let results = [python(workspace, None), javascript(workspace, None)];
     let errors: Vec<String> =
         results.into_iter().filter_map(Result::err).map(|it| format!("{it:#}")).collect();
     ensure!(errors.is_empty(), "{}", errors.join("\n\n"));
     Ok(())
-}
-
-/// Fails if a crate has a new public item that `additions.txt` does not list.
-pub fn check_additions(workspace: &Workspace) -> anyhow::Result<()> {
-    let libraries = rust_program::libraries(&lints::clippy_native(workspace)?);
-    let released = Listing::read(&file(workspace, "rust.txt")).map_err(Error::msg)?;
-    let listed = std::fs::read_to_string(file(workspace, additions::FILE))?;
-    additions::check(&rust_api::list(workspace, &libraries)?, &released, &listed)
 }
 
 /// Fails unless the product's code is that of `commit`. The tests may be newer.
@@ -59,8 +41,6 @@ pub fn record(workspace: &Workspace, commit: &str) -> anyhow::Result<()> {
     workspace::check(tests.env(listing::RECORD, commit))?;
     python(workspace, Some(commit))?;
     javascript(workspace, Some(commit))?;
-    rust(workspace, Some(commit))?;
-    std::fs::write(file(workspace, additions::FILE), additions::NONE)?;
     note("the listings are in xtask/compatibility");
     Ok(())
 }
@@ -84,26 +64,6 @@ fn javascript(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()>
     Listing::parse(&printed_by(&mut node)?)
         .guard(&file(workspace, "javascript.txt"), commit)
         .map_err(Error::msg)
-}
-
-/// The lines of this listing must still compile. That needs nothing of rustdoc's JSON, whose format is unstable.
-fn rust(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
-    let messages = lints::clippy_native(workspace)?;
-    exhaustive::list(&messages).guard(&file(workspace, "exhaustive.txt"), commit).map_err(Error::msg)?;
-
-    let file = file(workspace, "rust.txt");
-    let libraries = rust_program::libraries(&messages);
-    let released = Listing::read(&file).map_err(Error::msg)?;
-    listing::report(&file, &rust_program::errors(workspace, &libraries, &released)?).map_err(Error::msg)?;
-    let Some(commit) = commit else { return Ok(()) };
-    let today = rust_api::list(workspace, &libraries)?;
-    let errors = rust_program::errors(workspace, &libraries, &today)?;
-    ensure!(
-        errors.is_empty(),
-        "extend rust_syntax.rs, which writes these wrongly:\n  {}",
-        errors.join("\n  ")
-    );
-    today.write(&file, commit).map_err(Error::msg)
 }
 
 #[cfg(test)]

@@ -96,10 +96,8 @@ mod unix {
     use rustix::process::{Pid, Signal, kill_process, kill_process_group, setpriority_process};
     use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
     use std::io;
-    use std::os::unix::fs::PermissionsExt as _;
     pub use std::os::unix::fs::{symlink as link_file, symlink as link_folder};
     use std::os::unix::process::CommandExt as _;
-    use std::path::Path;
     use std::process::{Child, Command};
 
     pub const PYTHON: &str = "python3";
@@ -109,10 +107,6 @@ mod unix {
 
     pub fn is_root() -> bool {
         rustix::process::geteuid().is_root()
-    }
-
-    pub fn make_executable(script: &Path) -> io::Result<()> {
-        std::fs::set_permissions(script, std::fs::Permissions::from_mode(0o755))
     }
 
     /// In its own process group, a command does not receive Ctrl-C, and can be stopped together with its children.
@@ -164,10 +158,6 @@ mod windows {
 
     pub fn is_root() -> bool {
         false
-    }
-
-    pub fn make_executable(_script: &Path) -> io::Result<()> {
-        Err(io::Error::other("this command needs a Unix shell"))
     }
 
     /// Copies the file, because symbolic links need a privilege.

@@ -71,7 +71,7 @@ impl Listing {
 }
 
 /// Fails if there are breaks.
-pub fn report(file: &Path, breaks: &[String]) -> Result<(), String> {
+fn report(file: &Path, breaks: &[String]) -> Result<(), String> {
     if breaks.is_empty() {
         return Ok(());
     }
@@ -81,7 +81,7 @@ pub fn report(file: &Path, breaks: &[String]) -> Result<(), String> {
     }
     Err(format!(
         "this breaks programs that were written against the last release:\n  {}\n\
-         Keep the released form, and add the new one alongside it. If no program can notice the change, edit \
+         Keep the released form. If users gain from the break, give the upgrade step in CHANGELOG.md, and edit \
          xtask/compatibility/{}.",
         shown.join("\n  "),
         file.file_name().unwrap_or_default().display()

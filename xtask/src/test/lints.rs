@@ -3,14 +3,10 @@
 use super::Run;
 use crate::workspace::{Workspace, check};
 use crate::{bench, fuzz, page, test_tools, tools};
-use anyhow::{Context as _, ensure};
-use serde_json::Value;
-use std::collections::BTreeSet;
-use std::process::{Command, Stdio};
+use std::process::Command;
 use wasm_build::{WASM_TARGET, WasmTarget};
 
 pub const DENY_WARNINGS: [&str; 3] = ["--", "-D", "warnings"];
-const EXHAUSTIVE_LINTS: [&str; 2] = ["clippy::exhaustive_enums", "clippy::exhaustive_structs"];
 const WASM: [&str; 7] =
     ["--locked", "--package", "web-*", "--package", "wordraft-javascript", "--target", WASM_TARGET];
 
@@ -20,32 +16,9 @@ pub fn format(workspace: &Workspace) -> anyhow::Result<()> {
     check(&mut workspace.cargo(&["fmt", "--check", "--manifest-path", fuzz::MANIFEST]))
 }
 
-/// Fails on any warning. Returns cargo's messages, from which the suite `compatibility` takes the libraries and their exhaustive types.
-pub fn clippy_native(workspace: &Workspace) -> anyhow::Result<Vec<Value>> {
-    let mut clippy = workspace.native(&["clippy", "--all-targets", "--keep-going", "--message-format=json"]);
-    clippy.args(DENY_WARNINGS).args(EXHAUSTIVE_LINTS.map(|lint| format!("--force-warn={lint}")));
-    let output = clippy.stderr(Stdio::inherit()).output().context("cannot start clippy")?;
-    let printed = String::from_utf8_lossy(&output.stdout);
-    let messages: Vec<Value> = printed.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
-
-    // A library and its tests have the same findings.
-    let findings = messages.iter().filter(|message| !is_about_exhaustive_type(message));
-    let findings: BTreeSet<&str> =
-        findings.filter_map(|message| message["message"]["rendered"].as_str()).collect();
-    for finding in findings {
-        eprint!("{finding}");
-    }
-    ensure!(output.status.success(), "clippy ended with {}", output.status);
-    Ok(messages)
-}
-
-pub fn is_about_exhaustive_type(message: &Value) -> bool {
-    EXHAUSTIVE_LINTS.iter().any(|lint| message["message"]["code"]["code"] == *lint)
-}
-
 /// The page's code compiles only for its own target, so this takes two calls.
 pub fn clippy(workspace: &Workspace) -> anyhow::Result<()> {
-    clippy_native(workspace)?;
+    check(workspace.native(&["clippy", "--all-targets", "--keep-going"]).args(DENY_WARNINGS))?;
     for_wasm(workspace, || {
         check(workspace.cargo(&["clippy", "--all-targets"]).args(WASM).args(DENY_WARNINGS))
     })

@@ -2,7 +2,7 @@
 
 use super::{Run, filters, first_tier, lints, packages, platforms};
 use crate::test_tools as install;
-use crate::workspace::{Workspace, check, is_ci};
+use crate::workspace::{Workspace, check};
 use crate::{api_clients, bench, compatibility, cross, page, tools, trunk};
 use anyhow::ensure;
 use std::fmt;
@@ -79,7 +79,7 @@ pub static SUITES: [Suite; 22] = [
     },
     Suite {
         name: "compatibility",
-        inputs: &["bindings", "relay/local", "relay/raft-driver", "shared", "xtask/compatibility"],
+        inputs: &["bindings", "xtask/compatibility"],
         minutes: 1,
         install: &[install::npm],
         steps: Steps::Other(compatibility),
@@ -421,20 +421,8 @@ fn axe(workspace: &Workspace) -> anyhow::Result<()> {
 }
 
 fn compatibility(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
-    let why = "the crates and packages offer everything that the last release did";
+    let why = "the Python and npm packages offer everything that the last release did";
     tally.check("Compatibility", why, || compatibility::check(workspace));
-
-    let other_format = "this rustdoc writes another JSON format than xtask reads";
-    let can_list = compatibility::can_list_additions(workspace);
-    // If CI skipped this, new items would become promises unnoticed.
-    if can_list || is_ci() {
-        tally.check("New promises", "each new public item must be listed", || {
-            ensure!(can_list, "{other_format}: update xtask/src/compatibility/rust_api.rs");
-            compatibility::check_additions(workspace)
-        });
-    } else {
-        tally.skip("New promises", other_format);
-    }
     Ok(())
 }
 
