@@ -66,6 +66,12 @@ impl fmt::Display for DetectedEncoding {
     }
 }
 
+/// Whether a declaration names ASCII. That says nothing about the other bytes which such a file has, although browsers take it for
+/// windows-1252.
+pub(crate) fn names_ascii(label: &[u8]) -> bool {
+    ["us-ascii", "ascii", "ansi_x3.4-1968"].iter().any(|name| label.eq_ignore_ascii_case(name.as_bytes()))
+}
+
 /// The encoding that is stated for the text that begins with `head`: by its byte order mark, the user or the format.
 pub fn stated(
     head: &[u8],

@@ -12,6 +12,7 @@ pub use tokenizer::lay_out;
 
 use crate::input::Refusal;
 use crate::input::decode::Decoded;
+use crate::input::encoding::names_ascii;
 use crate::readers::css::{Display, Styles};
 use crate::readers::script::Script;
 use crate::records::writer::TextWriter;
@@ -47,8 +48,9 @@ pub fn declared_encoding(head: &[u8]) -> Option<&'static Encoding> {
         let value = tag[at + mark.len()..].trim_ascii_start();
         let value = value.strip_prefix(b"\"").or_else(|| value.strip_prefix(b"'")).unwrap_or(value);
         let is_end = |byte: &u8| matches!(byte, b'"' | b'\'' | b'>' | b';' | b' ' | b'/');
+        let label = value.split(is_end).next().filter(|label| !names_ascii(label))?;
         // As in browsers, a declaration of UTF-16 that can be read as ASCII means UTF-8.
-        Encoding::for_label(value.split(is_end).next()?).map(Encoding::output_encoding)
+        Encoding::for_label(label).map(Encoding::output_encoding)
     })
 }
 
@@ -215,6 +217,8 @@ mod tests {
             ("<meta content=\"text/html; charset=latin2\">", Some("ISO-8859-2")),
             ("<?xml version='1.0' encoding=\"windows-1251\"?><html>", Some("windows-1251")),
             ("<?xml version='1.0'?><p encoding='latin2'>", None),
+            ("<meta charset=US-ASCII>", None),
+            ("<?xml version='1.0' encoding='ANSI_X3.4-1968'?>", None),
             ("<script charset='utf-8'></script><META charset=latin2>", Some("ISO-8859-2")),
         ] {
             assert_eq!(declared_encoding(head.as_bytes()).map(Encoding::name), expected, "{head}");

@@ -145,8 +145,8 @@ impl Body<'_> {
         specified: Option<&'static Encoding>,
         out: &mut TextWriter<'_>,
     ) -> Result<Option<DetectedEncoding>, Refusal> {
-        // US-ASCII is the default, and says nothing about the other bytes that such a message may have.
-        let label = if self.charset.eq_ignore_ascii_case("us-ascii") { b"" } else { self.charset.as_bytes() };
+        let label =
+            if encoding::names_ascii(self.charset.as_bytes()) { b"" } else { self.charset.as_bytes() };
         let declared = Encoding::for_label_no_replacement(label);
         // Mail also uses encodings that the web does not, such as UTF-7.
         let converted =
