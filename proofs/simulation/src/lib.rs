@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "fa994184ddf2e96ebd2700a5ad4ff3c4f5efece9114ec30e679a72f5d5668320";
+pub const CORE_DIGEST: &str = "6f65ebf662004a4c2af2b282126feefc717b312a49d8012fb2660b5304f2f17f";

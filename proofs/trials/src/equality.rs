@@ -5,20 +5,20 @@ use base::ids::Hash;
 use base::rng::Rng;
 use words::{InstructionSet, Mode, Partial, Table, WordOptions, count_by, load_dictionaries, reference};
 
-/// The digests of the released rules by number of texts, on every platform: those of 603609b, and those that 4b76708 added. They must
+/// The digests of the released rules by number of texts, on every platform: those of the modes other than `words`, and those of `words` in 4b76708. They must
 /// never change: new rules need a new mode byte.
 pub const DIGESTS: [(u64, [&str; 2]); 2] = [
     (
         500,
         [
-            "b5505b06aa91a8db0940eed8e0b15313c3949b9a37b8dd1dd99ee0ec6a193c95",
+            "ea43bdbb4172bdbab78297dfdaf66f91c0b2854ab0323625e7de9710d1094f9b",
             "a32eede1760d1ba166708dcab2d274773776861be05713d059b84a9bf1f7122c",
         ],
     ),
     (
         10_000,
         [
-            "18d5ea93b3da61de5451404bff03fb30ee54dad3d3f1456edadcf7c0d8616ef6",
+            "4b107eaa0374c84c00053c0814122b3fc97330102eaccd1156935556837f5357",
             "74dbec48f0e9ead5e8f27b66fe0bf65a4c57538a3f99416fb512ceb6b9b04e76",
         ],
     ),

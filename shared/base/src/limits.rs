@@ -269,7 +269,7 @@ pub const ARCHIVE_ENTRIES_MAX: usize = DOCUMENTS_MAX;
 /// Nesting depth of archives and other containers.
 pub const ARCHIVE_DEPTH_MAX: usize = 3;
 
-/// Table rows that are stored one by one, as before protocol level 7, or that an answer lists one by one.
+/// Table rows that are stored one by one, or that an answer lists one by one.
 pub const TABLE_TEXTS_MAX: usize = DOCUMENTS_MAX;
 
 /// The rows of a table, including those that no longer count.

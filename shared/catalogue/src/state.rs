@@ -118,7 +118,7 @@ impl Catalogue {
         self.versions_of(text).last() == Some(&text)
     }
 
-    /// A text's own fields, without the released ones.
+    /// A text's own fields, without the reserved ones.
     pub fn fields_of(&self, text: &Text<'_>) -> Fields {
         let origins = self.entries.get(&text.id).map(|entry| &entry.origins);
         let mut fields = Fields::new();

@@ -19,7 +19,7 @@ pub struct Text<'a> {
     pub is_temporary: bool,
     /// Who added it, if the cluster recorded that.
     pub by: Option<Person<'a>>,
-    /// Includes the [released](crate::released) fields.
+    /// Includes the [reserved](crate::reserved) fields.
     pub values: &'a Values,
 }
 

@@ -37,7 +37,6 @@ fn timed_out(env: &Env, fate: &str) -> RequestError {
         | TroubleCode::Refused
         | TroubleCode::NotLetIn
         | TroubleCode::Installing
-        | TroubleCode::Converting
         | TroubleCode::CatchingUp => ErrorCode::NotReady,
         TroubleCode::NoMajority | TroubleCode::Mute | TroubleCode::NoTermLeft | TroubleCode::Electing => {
             ErrorCode::NoQuorum

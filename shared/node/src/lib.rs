@@ -326,7 +326,9 @@ impl Node {
         let now = self.env.now;
         if self.view_publisher.is_due(now) {
             self.env.trouble = self.diagnosis();
-            self.joining = self.joining.and_then(|_| self.safety().joining(&self.env, self.is_new));
+            if self.env.machine.is_converted() {
+                self.joining = self.joining.and_then(|_| self.safety().joining(&self.env, self.is_new));
+            }
             let view = self.cluster_view();
             self.view_publisher.show(view, now + self.env.config.view_interval, ready);
         }

@@ -381,7 +381,7 @@ fn digest_of(texts: &[Text], rows: Option<&Rows>) -> DocumentId {
     DocumentId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }
 
-/// Whether a cursor was made for other texts. Those of word lists and of earlier releases have no digest.
+/// Whether a cursor was made for other texts. Those of word lists have no digest.
 pub(crate) fn is_of_other_texts(cursor: &str, texts: &[Text], rows: Option<&Rows>) -> bool {
     let digest = cursor.split('-').next().and_then(|first| first.get(ID_LETTERS..));
     digest.is_some_and(|digest| !digest.is_empty() && digest != digest_of(texts, rows).to_string())

@@ -10,7 +10,7 @@ use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
-use node::api::{ErrorCode, Reply, Request};
+use node::api::{ErrorCode, Request};
 use node::state_machine::Retention;
 use questions::report::{counted, thousands};
 use rows::NewGroup;

@@ -19,7 +19,6 @@ use stored::{
     Catalogue, CorpusError, Selected, ServiceResult, Source, StoredCorpus, StoredList, request_error,
     result_of, table_of,
 };
-use words::Mode;
 
 const ALONE: &str = "this tab has answered from the texts that it holds, because the rest of the room is away. They may be incomplete or out of date";
 

@@ -21,7 +21,7 @@
 //! # Not modelled
 //!
 //! - Raft and stored data. A node is its claim and its profile, and hears its relay without delay.
-//! - Members that move between relays or are suspended, takeovers, and earlier programs.
+//! - Members that move between relays or are suspended, and takeovers.
 //! - A second room, the removal of relays, changing addresses, and clocks that differ.
 
 mod action;

@@ -324,9 +324,7 @@ impl ClusterView {
             members: members.map(|(member, why)| MemberView::new(member, why)).collect(),
             trouble: view.trouble,
             remedy: view.remedy,
-            trouble_code: view
-                .trouble_code
-                .filter(|code| !code.is_about_texts() && *code != TroubleCode::Converting),
+            trouble_code: view.trouble_code.filter(|code| !code.is_about_texts()),
             trouble_kind: view.trouble_code,
             warning: view.warning,
             problems: view.problems,

@@ -355,7 +355,7 @@ pub async fn show(
     request_body = Renaming,
     responses(
         (status = 200, body = DocumentView),
-        (status = 409, description = "`conflict`: a member's program is too old"),
+        (status = 409, description = "`conflict`: the cluster's state is full"),
     ),
 )]
 pub async fn rename(

@@ -70,7 +70,7 @@ pub async fn list(access: Access, _: NoParameters) -> ApiResult<Json<JobList>> {
     request_body = Submission,
     responses(
         (status = 202, body = Submitted, headers(("Location", description = "The job's URL"))),
-        (status = 409, description = "`conflict`: fewer members than `verify`, or some do not support `sequence`"),
+        (status = 409, description = "`conflict`: fewer members than `verify`"),
         (status = 413, description = "`too_large`"),
         (status = 422, description = "`key_reused`: the `Idempotency-Key` was sent with other documents or options"),
     ),

@@ -27,7 +27,6 @@ pub struct Paging {
     params(Paging),
     responses(
         (status = 200, body = ProjectView),
-        (status = 409, description = "`conflict`: a member's program is too old"),
     ),
 )]
 pub async fn show(access: Access, Query(Paging { cursor }): Query<Paging>) -> ApiResult<Json<ProjectView>> {

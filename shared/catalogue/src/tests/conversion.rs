@@ -86,7 +86,7 @@ fn fields_of_unknown_origin_are_passed_on_with_a_report() {
 }
 
 #[test]
-fn a_released_program_still_joins_and_separates_versions_by_their_field() {
+fn a_client_joins_and_separates_versions_by_their_field() {
     let mut room = Room::new();
     let [old, new] = ["old", "new"].map(|words| store(&mut room, "a.txt", words, &[]));
     room.set(old, &[(REPLACED_BY, &new.to_string())]);

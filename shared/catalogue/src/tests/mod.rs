@@ -219,7 +219,7 @@ impl Room {
         Ok(self.apply(plan))
     }
 
-    /// As the released command does.
+    /// Sets fields as the command `SetFields` does.
     fn set(&mut self, id: DocumentId, pairs: &[(&str, &str)]) {
         let known = &mut self.shelf.get_mut(id).values;
         let former = BTreeMap::from([(id, known.clone())]);
@@ -233,7 +233,7 @@ impl Room {
         self.catalogue.forget(id, &mut self.shelf);
     }
 
-    /// The texts that count for a released reader, as `name: words field=value`.
+    /// The texts that count for a reader of the reserved fields, as `name: words field=value`.
     fn counted(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for text in self.shelf.shown() {

@@ -460,11 +460,4 @@ mod tests {
         let json = serde_json::to_value(&what).unwrap();
         assert_eq!(json["leader_lost"]["term"], 7);
     }
-    #[test]
-    fn error_codes_keep_their_numbers() {
-        // The encoding that members built from commit 603609b use.
-        for (code, number) in [(ErrorCode::Reused, 8), (ErrorCode::Timeout, 9), (ErrorCode::Internal, 11)] {
-            assert_eq!(postcard::to_stdvec(&code), Ok(vec![number]), "{code:?}");
-        }
-    }
 }

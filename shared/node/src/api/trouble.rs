@@ -103,7 +103,6 @@ pub enum TroubleCode {
     TurnedAway,
     TextsLost,
     TextsUnavailable,
-    Converting,
 }
 
 impl TroubleCode {
@@ -135,8 +134,7 @@ impl Trouble {
             Trouble::DiskStalled { .. } => TroubleCode::DiskStalled,
             Trouble::NotLetIn { .. } => TroubleCode::NotLetIn,
             Trouble::Installing { .. } => TroubleCode::Installing,
-            Trouble::CatchingUp { .. } => TroubleCode::CatchingUp,
-            Trouble::Converting { .. } => TroubleCode::Converting,
+            Trouble::CatchingUp { .. } | Trouble::Converting { .. } => TroubleCode::CatchingUp,
             Trouble::NoMajority(_) => TroubleCode::NoMajority,
             Trouble::Mute { .. } => TroubleCode::Mute,
             Trouble::NoTermLeft => TroubleCode::NoTermLeft,

@@ -170,8 +170,6 @@ pub enum ProblemCode {
     LinkRefused,
     /// Only one of several relays has the certificate authority.
     AuthorityAtRisk,
-    /// The data of an earlier release is being converted.
-    Converting,
     /// A problem that only a later release knows.
     #[serde(other)]
     Unknown,
@@ -187,7 +185,6 @@ impl From<TroubleCode> for ProblemCode {
             TroubleCode::NotLetIn => ProblemCode::NotLetIn,
             TroubleCode::Installing => ProblemCode::Installing,
             TroubleCode::CatchingUp => ProblemCode::CatchingUp,
-            TroubleCode::Converting => ProblemCode::Converting,
             TroubleCode::NoMajority => ProblemCode::NoMajority,
             TroubleCode::Mute => ProblemCode::Mute,
             TroubleCode::NoTermLeft => ProblemCode::NoTermLeft,

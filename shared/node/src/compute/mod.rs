@@ -184,6 +184,14 @@ pub(crate) fn pack_key<'a>(kind: JobKind, mode: Mode, blocks: impl IntoIterator<
     Hash::from_bytes(blake3::derive_key("wordraft 2026 pack", task_key(kind, mode, blocks).as_bytes()))
 }
 
+/// Refuses a task with the legacy word rules, which a leader of release 0.5.0 may still assign.
+fn check_rules(function: &Function) -> Result<(), ComputeError> {
+    if function.mode().has_legacy_rules() {
+        return Err(ComputeError::Impossible(COUNT_AGAIN.to_owned()));
+    }
+    Ok(())
+}
+
 /// Runs a task to completion. This blocks, so call it from the pool, never from the node's thread.
 ///
 /// A cached partial is returned with 0 `micros`. `clock` only measures the `micros` of [`TaskOutput::Counted`]; a driver
@@ -194,11 +202,7 @@ pub fn run(
     blocks: &mut dyn Blocks,
     clock: &dyn Fn() -> Time,
 ) -> Result<TaskOutput, ComputeError> {
-    // A leader of release 0.5.0 may still assign such a task.
-    if function.mode().has_legacy_rules() {
-        return Err(ComputeError::Impossible(COUNT_AGAIN.to_owned()));
-    }
-
+    check_rules(function)?;
     let mut count = |kind, mode, key| {
         let (subject, texts) = Subject::of(function, inputs);
         check_key(key, texts, |hashes| match subject {

@@ -27,6 +27,8 @@ const BROADCAST_BYTES_MAX: usize = 1024;
 /// A new leader waits this long to hear which members hold the texts and the finished partials.
 const TAKEOVER_DELAY: Duration = Duration::from_millis(150);
 
+const CONVERSION_POLL_INTERVAL: Duration = Duration::from_millis(100);
+
 #[derive(Debug, Default)]
 pub(super) struct Cutter {
     /// Jobs take turns, so that a small one does not wait for a large one.
@@ -102,6 +104,11 @@ impl Cutter {
         context: &mut Context<'_>,
         leading: Option<&LeaderState>,
     ) -> Vec<(JobId, Result<Cut, CutError>)> {
+        // The command that ends a job would expire while it waits for the conversion.
+        if !self.waiting.is_empty() && !context.machine.is_converted() {
+            self.due = context.now + CONVERSION_POLL_INTERVAL;
+        }
+
         let mut done = Vec::new();
         let mut texts = TEXTS_MAX;
         while self.due <= context.now
@@ -112,7 +119,7 @@ impl Cutter {
                 continue;
             };
             if !job.is_slow() && self.layout_of(job).is_none() {
-                // A job that began at a lower level keeps its tasks.
+                // A job that is scheduled already keeps its tasks.
                 let Some(leading) = leading.filter(|leading| !leading.scheduler.has(job.id)) else {
                     continue;
                 };

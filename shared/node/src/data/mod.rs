@@ -331,8 +331,6 @@ impl DataPlane {
                     }
                 }
                 Change::JobSubmitted(id) => self.cutter.add(*id),
-                // The level decides how jobs are cut.
-                Change::LevelRaised(_) => self.cutter.restart(context),
                 Change::JobEnded(id) => self.job_ended(context, *id),
                 Change::JobForgotten(id) | Change::ResultDeleted(id) => {
                     let manifest = Manifest::Table(*id);
@@ -344,7 +342,7 @@ impl DataPlane {
                     }
                     self.leading.iter_mut().for_each(|leading| leading.scheduler.quarantined(context, *node));
                 }
-                Change::MemberChanged(_) | Change::Pardoned(_) => {
+                Change::LevelRaised(_) | Change::MemberChanged(_) | Change::Pardoned(_) => {
                     self.leading.iter_mut().for_each(|leading| leading.scheduler.wake());
                 }
                 Change::DocumentsDescribed(_)

@@ -412,6 +412,6 @@ mod tests {
             kind: JobKind::Words,
             by: None,
         };
-        assert_eq!(cut(&State::default(), &job, 1), Err(CutError::NoDocument(job.documents[0])));
+        assert_eq!(cut(StateMachine::empty().state(), &job, 1), Err(CutError::NoDocument(job.documents[0])));
     }
 }

@@ -1,4 +1,4 @@
-//! Commits the versions of tables, and applies the released commands to their rows.
+//! Commits the versions of tables, and applies the commands about single texts to their rows.
 
 use super::apply::{Change, Results, StateMachine};
 use super::command::Rejection;

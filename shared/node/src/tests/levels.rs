@@ -10,7 +10,7 @@ use crate::state_machine::migrate::EMPTY_SNAPSHOT;
 use crate::state_machine::migrate::levels::{LOCALITY, SEQUENCES};
 use crate::state_machine::{BlockRef, Command, JobOptions, JobState, Retention, Stamped, StateMachine};
 use crate::testing::Cluster;
-use crate::{ComputeError, PersistOp};
+use crate::{ComputeError, ComputeTask, PersistOp, Ticket};
 use base::ids::{ClusterId, DocumentId, Hash, JobId, Kind, NodeId};
 use base::time::{Duration, Time};
 use bytes::Bytes;
@@ -59,6 +59,22 @@ fn one_text_at(level: Level) -> Vec<Command> {
     vec![Command::RaiseLevel { level }, old_text(TEXT_ID, "salt")]
 }
 
+/// Starts three voters, of which the last is too old.
+fn start_with_outdated_server(cluster: &mut Cluster, nodes: &[NodeId]) {
+    nodes.iter().for_each(|node| cluster.restart(*node));
+    // Only a relay of an earlier release admits such a server, so its peers are told of it directly.
+    nodes.iter().for_each(|node| cluster.hang_disk(*node));
+    cluster
+        .wait("the peers", |cluster| [0, 1].iter().all(|at| cluster.node(nodes[*at]).env.peers.len() == 2));
+    cluster.freeze(nodes[2]);
+    for node in &nodes[..2] {
+        cluster.poke(*node, |node| {
+            node.env.peers.get_mut(&nodes[2]).unwrap().program = Program::up_to(LOCALITY)
+        });
+        cluster.heal_disk(*node);
+    }
+}
+
 fn is_converted(cluster: &Cluster, node: NodeId) -> bool {
     cluster.node(node).machine().is_converted()
 }
@@ -84,20 +100,8 @@ fn a_majority_converts_in_one_step_and_an_absent_voter_follows() {
 fn nobody_is_served_while_a_connected_server_is_too_old_and_the_status_names_it() {
     let (mut cluster, nodes) = old_cluster(401, one_text_at(LOCALITY));
     cluster.config.raft.compact_after_entries = 1;
-    nodes.iter().for_each(|node| cluster.restart(*node));
+    start_with_outdated_server(&mut cluster, &nodes);
     let snapshots = [0, 1].map(|at| cluster.status(nodes[at]).snapshot);
-    // Only a relay of an earlier release admits such a server, so its peers are told of it directly.
-    cluster.hang_disk(nodes[0]);
-    cluster.hang_disk(nodes[1]);
-    cluster.freeze(nodes[2]);
-    cluster
-        .wait("the peers", |cluster| [0, 1].iter().all(|at| cluster.node(nodes[*at]).env.peers.len() == 2));
-    for node in &nodes[..2] {
-        cluster.poke(*node, |node| {
-            node.env.peers.get_mut(&nodes[2]).unwrap().program = Program::up_to(LOCALITY)
-        });
-        cluster.heal_disk(*node);
-    }
 
     cluster.run_for(Duration::from_secs(2));
     let key = || "key".parse().unwrap();
@@ -130,7 +134,9 @@ fn an_unfinished_count_with_the_legacy_rules_fails_and_frees_its_text() {
     let mut commands = one_text_at(SEQUENCES);
     commands.push(Command::SubmitJob { id, documents: vec![TEXT_ID], options });
     let (mut cluster, nodes) = old_cluster(402, commands);
-    nodes.iter().for_each(|node| cluster.restart(*node));
+    start_with_outdated_server(&mut cluster, &nodes);
+    cluster.run_for(cluster.config.request_timeout * 2);
+    cluster.crash(nodes[2]);
 
     cluster.ask(nodes[0], Request::AwaitJob { job: id }).unwrap();
     let state = job(&cluster, nodes[0], id).unwrap().state;
@@ -161,8 +167,12 @@ fn a_worker_refuses_a_task_with_the_legacy_rules() {
 
     let mode = Mode::Words.legacy().unwrap();
     let function = Function::Count { mode, key: compute::task_key(Default::default(), mode, []) };
-    let output = compute::run(&function, &[], &mut NoBlocks, &|| Time::ZERO);
-    assert!(matches!(output, Err(ComputeError::Impossible(reason)) if reason.ends_with("count again")));
+    let in_a_tab = compute::run(&function, &[], &mut NoBlocks, &|| Time::ZERO);
+    let task = ComputeTask { ticket: Ticket(1), function, inputs: Vec::new() };
+    let on_a_server = compute::server::counting::count(&task, &mut NoBlocks, &|| Time::ZERO, &mut Vec::new());
+    for output in [in_a_tab, on_a_server] {
+        assert!(matches!(output, Err(ComputeError::Impossible(reason)) if reason.ends_with("count again")));
+    }
 }
 
 #[test]

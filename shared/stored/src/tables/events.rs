@@ -19,8 +19,8 @@ impl Tables {
                 events.push(Event::DocumentAdded(Box::new(self.document(slot))));
             }
 
-            let fields = self.released_fields(slot);
-            if known.is_none_or(|known| before.released_fields(known) != fields) {
+            let fields = self.shown_fields(slot);
+            if known.is_none_or(|known| before.shown_fields(known) != fields) {
                 described.insert(id, fields);
             }
         }
@@ -38,7 +38,7 @@ impl Tables {
         slots.filter(|(_, standing)| **standing != Standing::Gone).map(|(slot, _)| slot)
     }
 
-    fn released_fields(&self, slot: Slot) -> TextFields {
+    fn shown_fields(&self, slot: Slot) -> TextFields {
         let (table, row) = self.rows.row(slot);
         let mut fields = table.fields_of(row);
         fields.insert(TABLE.to_owned(), self.stored[self.rows.table_of(slot)].label().to_owned());

@@ -29,7 +29,7 @@ pub struct Options {
     has_tables: bool,
 }
 
-/// Whether the room has rows in groups. Answers then let tables stand for many rows, which earlier relays refuse.
+/// Whether the room has rows in groups. Answers then let tables stand for many rows.
 #[derive(Clone, PartialEq)]
 pub struct HasTables(pub bool);
 

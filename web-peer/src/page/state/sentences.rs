@@ -125,10 +125,9 @@ pub fn trouble(code: Option<TroubleCode>) -> [&'static str; 2] {
     }
 }
 
-/// " 0.2.0", if the member reports its version.
+/// The member's version after a space, if it is known.
 pub fn version(member: &MemberView) -> String {
-    let version = member.program.iter().map(|program| &program.version).find(|version| !version.is_empty());
-    version.map_or_else(String::new, |version| format!(" {version}"))
+    member.program.as_ref().map_or_else(String::new, |program| format!(" {}", program.version))
 }
 
 pub fn disk(member: &MemberView) -> &'static str {

@@ -3,8 +3,8 @@
 use super::word_tables::{Subject, TableUse, WordTables};
 use crate::block::BlockName;
 use crate::compute::{
-    Blocks, ComputeError, Function, TaskOutput, check_key, counted_before, pack_key, partials, run, task_key,
-    with_receipt,
+    Blocks, ComputeError, Function, TaskOutput, check_key, check_rules, counted_before, pack_key, partials,
+    run, task_key, with_receipt,
 };
 use crate::contract::ComputeTask;
 use crate::state_machine::JobKind;
@@ -22,12 +22,13 @@ struct Counted {
     had_tables: bool,
 }
 
-pub(super) fn count(
+pub(crate) fn count(
     task: &ComputeTask,
     blocks: &mut dyn Blocks,
     clock: &dyn Fn() -> Time,
     uses: &mut Vec<(BlockName, TableUse)>,
 ) -> Result<TaskOutput, ComputeError> {
+    check_rules(&task.function)?;
     let kind = JobKind::Words;
     let (mode, key, is_pack) = match task.function {
         Function::Count { mode, key } => (mode, key, false),

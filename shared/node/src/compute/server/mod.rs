@@ -4,7 +4,7 @@
 //! [`Request::AcceptServerTasks`] once, calls [`Node::take_server_tasks`](crate::Node::take_server_tasks) after each input, and
 //! sends the request that [`ServerTask::run`] returns.
 
-mod counting;
+pub(crate) mod counting;
 pub(crate) mod excerpts;
 #[cfg(any(test, feature = "mutations"))]
 pub mod listing;

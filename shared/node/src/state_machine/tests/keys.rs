@@ -188,11 +188,12 @@ fn overwriting_an_expired_key_reports_the_expiry_first() {
     assert_eq!(store.change(&key("k"), stale, put("again", None)), conflict(None));
     store.changes.clear();
     assert_eq!(store.put("k", "again"), created(3));
-    let told = |version, happened| {
-        Change::Key(KeyEvent { key: key("k"), version: Version::new(version), happened, by: None })
+    let told = |version, happened, by| {
+        Change::Key(KeyEvent { key: key("k"), version: Version::new(version), happened, by })
     };
     let put = KeyHappened::Put { value: "again".into(), expires_at: None };
-    assert_eq!(store.changes, [told(2, KeyHappened::Expired), told(3, put)]);
+    let author = store.machine.author(ME).into();
+    assert_eq!(store.changes, [told(2, KeyHappened::Expired, None), told(3, put, Some(author))]);
     store.changes.clear();
     store.apply(Command::ExpireKeys);
     assert_eq!(store.changes, [], "once");

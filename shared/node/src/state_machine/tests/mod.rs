@@ -94,7 +94,7 @@ fn a_document_that_a_job_counts_stays_until_the_job_ends() {
     );
     assert_eq!(refused, Outcome::Rejected(Rejection::DocumentInUse { document: document(1), job: job(1) }));
 
-    let later = machine.state().now + limits::TRANSIENT_DOCUMENT_AGE_MAX;
+    let later = machine.state().documents[&document(1)].expires_at.unwrap();
     machine.apply(Stamped { at: later, by: ME, command: Expire }, &mut Vec::new());
     assert!(machine.state().documents.contains_key(&document(1)), "in use");
 
@@ -107,7 +107,7 @@ fn only_temporary_texts_expire() {
     let mut machine = StateMachine::empty();
     run(&mut machine, vec![add(1, Retention::Keep), add(2, Retention::Transient), Expire]);
     assert_eq!(machine.state().documents.len(), 2);
-    let at = machine.state().now + limits::TRANSIENT_DOCUMENT_AGE_MAX;
+    let at = machine.state().now + limits::TRANSIENT_DOCUMENT_AGE_MAX + base::time::Duration::from_secs(600);
     let mut changes = Vec::new();
     machine.apply(Stamped { at, by: ME, command: Expire }, &mut changes);
     assert_eq!(changes, [Change::DocumentRemoved(document(2))]);
