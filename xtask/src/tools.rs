@@ -10,7 +10,7 @@ use std::process::Command;
 
 const TRUNK: Tool = Tool {
     arguments: &["--no-default-features"],
-    // 0.22 needs a newer compiler than the oldest that we support.
+    // The oldest version that Trunk.toml accepts. 0.22 needs a newer compiler than the oldest that we support.
     ..Tool::new(&["trunk"], "0.21.14", "it serves and rebuilds the page during development")
 };
 
@@ -39,9 +39,12 @@ pub struct Tool<'a> {
     why: &'a str,
 }
 
-/// Installs the tools that develop and test the page.
+/// Installs the tools that develop and test the page. A newer Trunk on the PATH is used as it is.
 pub fn ensure(workspace: &Workspace) -> anyhow::Result<()> {
-    TRUNK.ensure(workspace)?;
+    let trunk = version_of(&mut workspace.command(TRUNK.package));
+    if !trunk.is_some_and(|version| is_at_least(&version, TRUNK.version)) {
+        TRUNK.ensure(workspace)?;
+    }
     wasm_bindgen(workspace)
 }
 
@@ -99,8 +102,18 @@ impl<'a> Tool<'a> {
 }
 
 pub fn has_version(program: &mut Command, version: &str) -> bool {
-    output_of(program.arg("--version"))
-        .is_some_and(|printed| printed.split_whitespace().nth(1) == Some(version))
+    version_of(program).is_some_and(|found| found == version)
+}
+
+fn version_of(program: &mut Command) -> Option<String> {
+    output_of(program.arg("--version"))?.split_whitespace().nth(1).map(str::to_owned)
+}
+
+/// A pre-release is never new enough, as in Cargo's and Trunk's requirements.
+fn is_at_least(version: &str, oldest: &str) -> bool {
+    let numbers =
+        |version: &str| version.split('.').map(|part| part.parse().ok()).collect::<Option<Vec<u32>>>();
+    numbers(version) >= numbers(oldest)
 }
 
 fn binstall(workspace: &Workspace, tool: &Tool) -> Option<()> {
@@ -174,6 +187,15 @@ fn version_in_lock(lock: &str, package: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn trunk_accepts_the_versions_that_we_leave_in_place() {
+        let requirement = format!("trunk-version = \">={}\"", TRUNK.version);
+        assert!(include_str!("../../Trunk.toml").contains(&requirement));
+
+        let versions = ["0.21.9", "0.21.14", "0.22.0-beta.1", "0.22.1", "1.0.0"];
+        assert_eq!(versions.map(|version| is_at_least(version, "0.21.14")), [false, true, false, true, true]);
+    }
 
     #[test]
     fn the_version_of_a_package_is_read_from_the_lock_file() {

@@ -16,6 +16,8 @@ const DOWNLOADS: &str = "github.com:443";
 const CONNECT_TIME_MAX: Duration = Duration::from_secs(3);
 /// Gives the hook an assembler. If trunk runs with another toolchain than we do, the hook would compile its own.
 const ASSEMBLER_VARIABLE: &str = "WORDRAFT_ASSEMBLER";
+/// Trunk 0.22 leaves this file among the page's.
+const LOCK_FILE: &str = ".trunk-lock";
 
 /// Runs before each of trunk's builds.
 pub fn hook(workspace: &Workspace) -> anyhow::Result<()> {
@@ -65,16 +67,26 @@ fn can_download() -> bool {
     addresses.any(|address| TcpStream::connect_timeout(&address, CONNECT_TIME_MAX).is_ok())
 }
 
+/// Makes `command`, which is trunk or starts it, share what xtask has compiled.
+pub fn prepare(workspace: &Workspace, command: &mut Command) -> anyhow::Result<()> {
+    page::ensure_target(workspace)?.prepare(command);
+    command.env(ASSEMBLER_VARIABLE, page::build_assembler(workspace, wasm_build::DEV_PROFILE)?);
+    // Trunk 0.21 takes NO_COLOR=1, as many set it, for a wrong value of its option.
+    command.env_remove("NO_COLOR");
+    Ok(())
+}
+
 /// Checks that trunk produces the same file names as `xtask/page`.
 pub fn compare(workspace: &Workspace) -> anyhow::Result<()> {
     page::build_dev(workspace, &Part::WITHOUT_LAB)?;
-    let mut trunk = workspace.command("trunk");
-    page::ensure_target(workspace)?.prepare(&mut trunk);
-    trunk.env(ASSEMBLER_VARIABLE, page::build_assembler(workspace, wasm_build::DEV_PROFILE)?);
     let built = workspace.emptied("trunk-files")?;
-    // Trunk takes NO_COLOR=1, as many set it, for a wrong value of its option.
-    check(trunk.env_remove("NO_COLOR").args(["build", "--dist"]).arg(&built))?;
-    let (theirs, mut ours) = (names_in(&built)?, names_in(&workspace.root().join("dist"))?);
+    let mut trunk = workspace.command("trunk");
+    prepare(workspace, &mut trunk)?;
+    check(trunk.args(["build", "--dist"]).arg(&built))?;
+
+    let mut theirs = names_in(&built)?;
+    theirs.remove(LOCK_FILE);
+    let mut ours = names_in(&workspace.root().join("dist"))?;
     // The lab has its own index.html.
     ours.remove("lab");
     if theirs != ours {

@@ -207,9 +207,16 @@ pub static SUITES: [Suite; 22] = [
     },
     Suite {
         name: "trunk",
-        inputs: &["Trunk.toml", "index.html", "xtask/page", "xtask/src/trunk.rs"],
-        minutes: 3,
-        install: &[tools::ensure],
+        inputs: &[
+            "Trunk.toml",
+            "index.html",
+            "relay/server/src/http/origin.rs",
+            "relay/wordraft/tests/browser/trunk.rs",
+            "xtask/page",
+            "xtask/src/trunk.rs",
+        ],
+        minutes: 4,
+        install: &[chromium, tools::ensure],
         steps: Steps::Other(trunk),
     },
     Suite {
@@ -299,6 +306,7 @@ pub fn with_ignored_tests() -> impl Iterator<Item = &'static str> {
     SUITES.iter().filter(|suite| matches!(suite.steps, Steps::Tests(..))).map(|suite| suite.name).chain([
         "packages",
         "simulator",
+        "trunk",
         "windows",
     ])
 }
@@ -468,8 +476,16 @@ fn columnar(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn trunk(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
-    tally.check("Trunk", "it must produce the same files", || trunk::compare(workspace));
+fn trunk(run: &mut Run) -> anyhow::Result<()> {
+    let programs = run.programs()?;
+    let Run { workspace, tally, .. } = run;
+    tally.must("Trunk", "it must produce the same files", || trunk::compare(workspace))?;
+
+    let mut tests: Vec<_> = programs.ignored(workspace, Some("trunk")).collect();
+    for command in &mut tests {
+        trunk::prepare(workspace, command)?;
+    }
+    tally.tests("Trunk's server", "two tabs join a relay through it", tests);
     Ok(())
 }
 

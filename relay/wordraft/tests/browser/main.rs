@@ -53,6 +53,7 @@ mod texts;
 mod tiny_page;
 mod translation;
 mod trash;
+mod trunk;
 mod unusual;
 mod upgrade;
 mod uploads;
