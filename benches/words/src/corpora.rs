@@ -8,7 +8,7 @@ use others::packages::{LANGUAGES, Packages};
 use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
-use words::sample::{Sample, SampleOptions};
+use wordraft_words::sample::{Sample, SampleOptions};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Corpus {

@@ -4,7 +4,7 @@ use anyhow::ensure;
 use others::packages::{LANGUAGES, Packages};
 use std::collections::BTreeSet;
 use std::path::Path;
-use words::{InstructionSet, Mode, count_by, reference};
+use wordraft_words::{InstructionSet, Mode, count_by, reference};
 
 /// Fewer are no proof.
 const LANGUAGES_MIN: usize = 10;

@@ -1,9 +1,9 @@
 //! The peers that we wrote do the work that is measured.
 
 use std::collections::BTreeMap;
+use wordraft_words::sample::{Sample, SampleOptions};
+use wordraft_words::{Mode, count_all};
 use words::peers;
-use words::sample::{Sample, SampleOptions};
-use words::{Mode, count_all};
 
 /// Longer than a block of the peers, with bytes that are no text and no line feed at the end.
 fn text() -> Vec<u8> {

@@ -249,14 +249,7 @@ impl fmt::Display for Trouble {
             Trouble::CatchingUp { behind: Some(behind) } => {
                 write!(f, "This node is catching up with the cluster: it is {behind} entries behind.")
             }
-            Trouble::Converting { outdated } if outdated.is_empty() => {
-                f.write_str("The cluster is converting the data of an earlier release.")
-            }
-            Trouble::Converting { outdated } => write!(
-                f,
-                "The data of an earlier release cannot be converted while {} an older program.",
-                list(outdated, "runs", "run")
-            ),
+            Trouble::Converting { outdated } => f.write_str(&converting(outdated)),
             Trouble::NoMajority(lack) => write!(f, "{lack}"),
             Trouble::Mute { silent, answering, voters, needed, lasting } => write!(
                 f,
@@ -362,6 +355,16 @@ impl NoMajority {
         };
         format!("{} {otherwise}", self.until_back())
     }
+}
+
+fn converting(outdated: &[String]) -> String {
+    if outdated.is_empty() {
+        return "The cluster is converting the data of an earlier release.".to_owned();
+    }
+    format!(
+        "The data of an earlier release cannot be converted while {} an older program.",
+        list(outdated, "runs", "run")
+    )
 }
 
 /// "Amber Otter is", "Amber Otter and Quiet Heron are".
