@@ -11,8 +11,8 @@ async fn a_tab_without_its_relay_answers_and_says_that_it_may_be_out_of_date() {
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
     tab.run(
-        "const Plain = Worker; window.Worker = function (script) {
-        const worker = new Plain(script);
+        "const Plain = Worker; window.Worker = function (script, options) {
+        const worker = new Plain(script, options);
         if (script.includes('answers')) worker.addEventListener('message', () => window.canAnswer = true);
         return worker;
     }",

@@ -35,10 +35,10 @@ async fn a_page_that_cannot_start_says_why() {
 async fn a_failed_download_of_the_file_reader_is_reported() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     // Starts the real loader in a worker whose downloads fail.
-    let script = "self.Worker = class extends Worker { constructor(url) {
+    let script = "self.Worker = class extends Worker { constructor(url, options) {
         const failing = `self.fetch = () => Promise.reject(new TypeError('offline')); const load = importScripts;
             self.importScripts = (name) => load(new URL(name, '${location.origin}')); importScripts('${url}')`;
-        super(url.includes('files') ? URL.createObjectURL(new Blob([failing])) : url);
+        super(url.includes('files') ? URL.createObjectURL(new Blob([failing])) : url, options);
     } }";
     let tab = browser.open("about:blank").await;
     tab.dev_tools("Page.setBypassCSP", json!({ "enabled": true })).await;
@@ -76,7 +76,7 @@ async fn a_tab_that_stalls_during_its_handshake_joins_afterwards() {
     let relay = TestRelay::start(1).await;
     let browser = Browser::start().await;
     // Starts the real loader in a worker that blocks before its first message to the relay.
-    let script = "self.Worker = class extends Worker { constructor(url) {
+    let script = "self.Worker = class extends Worker { constructor(url, options) {
         const stalling = `const { importScripts: load, fetch: get } = self, { send } = WebSocket.prototype;
             self.importScripts = (name) => load(new URL(name, '${location.origin}'));
             self.fetch = (name) => get(new URL(name, '${location.origin}'));
@@ -87,7 +87,7 @@ async fn a_tab_that_stalls_during_its_handshake_joins_afterwards() {
                 this.send(bytes);
             };
             importScripts('${url}')`;
-        super(url.includes('worker') ? URL.createObjectURL(new Blob([stalling])) : url);
+        super(url.includes('worker') ? URL.createObjectURL(new Blob([stalling])) : url, options);
     } };
     (self.stalls = new BroadcastChannel('stall')).onmessage = () => self.hasStalled = true;";
     let tab = browser.open("about:blank").await;
