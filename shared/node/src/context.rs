@@ -34,7 +34,7 @@ pub(super) struct Context<'a> {
     pub peers: &'a Peers,
     /// The replicated state, as far as this node has applied the log.
     pub state: &'a State,
-    /// The same, with its indexes.
+    /// The state together with its indexes.
     pub machine: &'a StateMachine,
     pub applied: Index,
     pub clock: &'a ClusterClock,

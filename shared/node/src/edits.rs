@@ -40,7 +40,7 @@ enum Stage {
     /// It waits until this node has applied every acknowledged change.
     Reading,
     Committing(Report),
-    /// Only with [`Mutation::CommitsInTwoSteps`]: these steps follow in a commit of their own.
+    /// Only with [`Mutation::CommitsInTwoSteps`]: these steps follow in a separate commit.
     Halfway(Report, Vec<Step>),
 }
 

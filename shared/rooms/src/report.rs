@@ -21,7 +21,7 @@ pub struct Report {
     /// `None` for a room whose state it does not know.
     pub(crate) checks: BTreeMap<RoomName, Option<Check>>,
     pub(crate) setbacks: BTreeMap<RoomName, Setback>,
-    /// Its latest [question](Rooms::ask).
+    /// The sender's latest [question](Rooms::ask).
     pub(crate) asked: u64,
     /// The latest question that it has received from each relay.
     pub(crate) answered: BTreeMap<RelayId, u64>,

@@ -54,7 +54,7 @@ impl fmt::Display for Level {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Program {
-    /// Its release, such as `0.6.0`.
+    /// The program's release, such as `0.6.0`.
     pub version: String,
     /// The lowest level whose log entries the program can apply.
     pub from: Level,

@@ -229,7 +229,7 @@ pub enum JobState {
         at: Time,
         reason: String,
     },
-    /// It was done, and its result is deleted.
+    /// The job was done, and its result is deleted.
     Deleted(DeletedResult),
 }
 

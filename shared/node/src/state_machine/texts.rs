@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-/// The state has changed since the commit was planned. Snapshots hold outcomes, so a variant of its own needs a new level.
+/// The state has changed since the commit was planned. Snapshots hold outcomes, so a separate variant needs a new level.
 const STALE_PLAN: Rejection = Rejection::KeyConflict { current: None };
 
 static NO_FIELDS: TextFields = TextFields::new();

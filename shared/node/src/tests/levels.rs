@@ -62,7 +62,7 @@ fn one_text_at(level: Level) -> Vec<Command> {
 /// Starts three voters, of which the last is too old.
 fn start_with_outdated_server(cluster: &mut Cluster, nodes: &[NodeId]) {
     nodes.iter().for_each(|node| cluster.restart(*node));
-    // Only a relay of an earlier release admits such a server, so its peers are told of it directly.
+    // Only a relay of an earlier release admits such a server, so the test announces it to its peers directly.
     nodes.iter().for_each(|node| cluster.hang_disk(*node));
     cluster
         .wait("the peers", |cluster| [0, 1].iter().all(|at| cluster.node(nodes[*at]).env.peers.len() == 2));

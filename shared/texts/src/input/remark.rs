@@ -98,7 +98,7 @@ pub enum Remark {
     ColumnNotUsed {
         /// The requested name.
         name: String,
-        /// Its first columns, if it has any.
+        /// The table's first columns, if it has any.
         others: String,
     },
     /// The column annotates words, so it was read as one text.

@@ -193,7 +193,7 @@ fn pieces(table: &[u8], header: &Header) -> Result<Vec<Piece>, Refusal> {
         .ok_or_else(missing)
 }
 
-/// Pieces can repeat the same bytes any number of times, so the sample for a guess needs a limit of its own.
+/// Pieces can repeat the same bytes any number of times, so the sample for a guess needs its own limit.
 const SAMPLE_CHARACTERS_MAX: usize = 1 << 20;
 
 /// Guesses the encoding of Word 6 and 95 files, which use the system's code page and record it only per font.

@@ -25,7 +25,7 @@ struct Record<'a> {
     #[serde(flatten)]
     said: BTreeMap<&'a str, &'a Value>,
     target: &'a str,
-    /// The same fields, nested.
+    /// The event's fields again, as one object.
     fields: &'a Map<String, Value>,
 }
 

@@ -1,4 +1,4 @@
-//! Folders below level 7 convert before they serve, in whatever state their cluster has stopped.
+//! Folders below level 7 convert before they serve, in any state in which their cluster may have stopped.
 //!
 //! Release 0.5.0 is the last that writes these levels, with `--level-max`. `cargo xtask store --old-levels` has it make the samples in
 //! `tests/stores/migrate`.

@@ -148,14 +148,14 @@ fn document(
     (_, old): (DocumentId, Document<impl Into<Option<Origin>>>),
 ) -> (DocumentId, state_machine::Document) {
     let Document { id, name, bytes, blocks, added_at, expires_at, origin } = old;
-    let (origin, by) = (origin.into(), None);
-    (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by })
+    let origin = origin.into();
+    (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by: None })
 }
 
 fn job((_, old): (JobId, Job<impl Into<JobKind>>)) -> (JobId, state_machine::Job) {
     let Job { id, documents, options, submitted_at, state, kind } = old;
-    let (kind, by) = (kind.into(), None);
-    (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by })
+    let kind = kind.into();
+    (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by: None })
 }
 
 fn entry((key, old): (Key, Entry<impl Into<u32>>)) -> (Key, state_machine::Entry) {
