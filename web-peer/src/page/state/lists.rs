@@ -53,7 +53,6 @@ mod tests {
     use node::state_machine::Document;
     use std::rc::Rc;
     use wasm_bindgen_test::wasm_bindgen_test;
-    use words::Mode;
     use yew::Reducible as _;
 
     fn text(number: u8, name: &str) -> Document {
