@@ -55,7 +55,7 @@ pub enum Input {
     Leaving(bool),
     /// `Ready::deadline` has passed. Early or repeated calls are harmless.
     Deadline,
-    /// The machine, process or page was suspended for more than [`limits::STANDSTILL_MIN`]. Must precede the inputs that
+    /// The machine, process or page was suspended for more than [`limits::SUSPENSION_MIN`]. Must precede the inputs that
     /// were queued in the meantime.
     Woke,
     /// The relay has given the room to a new cluster, which `by` founds from its copy of the state.

@@ -6,7 +6,7 @@
 //! The relay sends [`RelayFrame::Deliver`] with the authenticated sender, presence updates, and one [`RelayFrame::Founded`]
 //! to a founder.
 //!
-//! An idle node repeats its [`ClientFrame::Profile`] every [`limits::SIGN_OF_LIFE_INTERVAL`], because browsers answer pings
+//! An idle node repeats its [`ClientFrame::Profile`] every [`limits::KEEP_ALIVE_INTERVAL`], because browsers answer pings
 //! even for frozen pages; a frozen node is shown as hidden. The close frame repeats a refusal as text, so that nodes of any
 //! version can show the reason.
 

@@ -365,7 +365,7 @@ pub enum Reply {
         version: u64,
         documents: Vec<Document>,
         fields: BTreeMap<DocumentId, TextFields>,
-        /// An encoded [`TableListing`](crate::api::TableListing).
+        /// An encoded [`TableListing`].
         tables: Bytes,
     },
 }

@@ -1,7 +1,7 @@
 //! The versioned encodings of commands and snapshots.
 //!
 //! Each starts with the version of the level that it needs, so a program stops at data that it cannot understand. Commands
-//! only gain variants at the end, so one type decodes all versions. Older snapshots are decoded in [`migrate`](super::migrate).
+//! only gain variants at the end, so one type decodes all versions. Older snapshots are decoded in [`migrate`].
 
 use super::command::Stamped;
 use super::migrate;
