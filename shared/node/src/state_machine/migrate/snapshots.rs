@@ -5,8 +5,8 @@
 
 use crate::block::BlockRef;
 use crate::state_machine::{
-    self, JobKind, JobOptions, JobState, Key, Keys, MemberRecord, Origin, Quarantined, Sessions, State,
-    Version,
+    self, JobKind, JobOptions, JobState, Key, Keys, MemberRecord, Origin, Quarantined, STATE_VERSION,
+    Sessions, State, Version,
 };
 use crate::steps::{Map, map_of};
 use base::codec::{self, DecodeError};
@@ -32,8 +32,8 @@ pub(crate) fn decode_snapshot(version: u8, bytes: &[u8]) -> Result<State, Decode
             let (snapshot, programs, fields) = codec::decode(version, bytes, RAFT_SNAPSHOT_BYTES_MAX)?;
             Ok(State { programs, fields, ..Version7::into_state(snapshot) })
         }
-        // The versions 8 to 10 lack only the trash and the catalogue.
-        _ => {
+        // These lack only the trash and the catalogue.
+        8..=10 => {
             let (
                 documents,
                 removed,
@@ -60,6 +60,7 @@ pub(crate) fn decode_snapshot(version: u8, bytes: &[u8]) -> Result<State, Decode
             };
             Ok(State { programs, fields, policies, ..first })
         }
+        _ => Err(DecodeError::Version { ours: STATE_VERSION, theirs: version }),
     }
 }
 
