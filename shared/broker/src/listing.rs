@@ -3,6 +3,7 @@
 use crate::ledger::{Owner, Stage};
 use crate::room::{Location, Room};
 use crate::{Broker, Mutation};
+use base::collections::map_of;
 use base::ids::{NodeId, RelayId, RoomName};
 use session::frames::{Eligibility, Kind, Profile};
 use std::collections::{BTreeMap, BTreeSet};
@@ -96,7 +97,7 @@ impl Broker {
             Location::There(relay) => Some((relay, *node)),
             Location::Lost(_) => None,
         });
-        located.collect()
+        map_of(located)
     }
 
     /// Whether the room still counts a node as connected whose relay is no longer linked.

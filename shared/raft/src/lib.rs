@@ -97,6 +97,7 @@ pub use storage::{Snapshot, SnapshotMeta, StorageOp, Stored};
 pub use types::{Entries, Entry, HardState, Index, Payload, PersistSequence, Position, ReadToken, Term};
 
 use adaptive_timeout::AdaptiveTimeout;
+use base::collections::map_of;
 use base::limits;
 use log::Log;
 use progress::{Leadership, Progress};
@@ -614,7 +615,7 @@ impl Raft {
             arriving: self.incoming.as_ref().map(IncomingSnapshot::progress),
             writing_since: self.writes.waiting_since(),
             transferring: leadership.and_then(|leadership| leadership.transfer).map(|transfer| transfer.to),
-            peers: peers.map(|(id, progress)| (*id, self.peer_status(progress))).collect(),
+            peers: map_of(peers.map(|(id, progress)| (*id, self.peer_status(progress)))),
         }
     }
 

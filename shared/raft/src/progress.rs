@@ -13,6 +13,7 @@ use super::snapshot::SnapshotTransfer;
 use super::status::PeerState;
 use super::types::{Index, Position};
 use super::window::Window;
+use base::collections::map_of;
 use base::ids::NodeId;
 use base::time::{Duration, Time};
 use std::collections::BTreeMap;
@@ -53,7 +54,7 @@ impl Leadership {
         let next = last.index.next();
         let members = log.last_change().flat_map(Membership::members).filter(|id| *id != me);
         let mut leadership = Leadership {
-            peers: members.map(|id| (id, Progress::new(next, now))).collect(),
+            peers: map_of(members.map(|id| (id, Progress::new(next, now)))),
             noop: next,
             round: Round::default(),
             reads: Reads::default(),

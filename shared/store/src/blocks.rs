@@ -10,6 +10,7 @@ use super::index::{EXTENTS, Index};
 use super::space::{Space, pages};
 use super::{CopyOnWrite, IndexFile, StorageError, erasure, guarded, lock};
 use crate::block::{BlockError, BlockName};
+use base::collections::map_of;
 use base::ids::Hash;
 use base::limits;
 use base::read_buffer::{READ_BYTES, ReadBuffer};
@@ -76,8 +77,7 @@ impl BlockStore {
                 Err(StorageError::Full) => {}
                 Err(error) => return Err(error),
             }
-            let inventory =
-                store.contents().held.iter().map(|(name, extent)| (*name, extent.length)).collect();
+            let inventory = map_of(store.contents().held.iter().map(|(name, extent)| (*name, extent.length)));
             Ok((store, inventory))
         })
     }

@@ -12,6 +12,7 @@ use super::signal::{Signal, Signals, Usage, watch_usage};
 use super::tell_page;
 use super::transport::{Credentials, Link, LinkOutcome};
 use super::upload::Upload;
+use base::collections::map_of;
 use base::ids::ClusterId;
 use base::limits;
 use base::rng::Rng;
@@ -253,7 +254,7 @@ impl Driver {
             Request::ListTexts => Reply::Texts {
                 version: self.texts_version,
                 documents: state.documents.values().cloned().collect(),
-                fields: state.fields.all().iter().map(|(id, fields)| (*id, fields.clone())).collect(),
+                fields: map_of(state.fields.all().iter().map(|(id, fields)| (*id, fields.clone()))),
                 tables: self.node.applied_tables(),
             },
             Request::ListJobs => Reply::Jobs(state.jobs.values().cloned().collect()),

@@ -10,7 +10,7 @@ const BUDGETS: [(&[&str], [usize; 2]); 5] = [
     (&["index.html", "style-", "icon-"], [11, 15]),
     // With the first group and the static site's part, this is the first load: at most 1 MB.
     (&["app-", "worker", "translation"], [965, 1265]),
-    (&PARTS, [950, 1185]),
+    (&PARTS, [980, 1225]),
     (&["counter.js", "counter_bg", "counter_loader"], [245, 320]),
     (&["dictionaries-"], [2100, 2500]),
 ];

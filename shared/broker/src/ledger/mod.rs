@@ -10,7 +10,7 @@ mod roster;
 pub use records::{Owner, Records, RelayRecord, Stage};
 
 use crate::{Config, Mutation};
-use base::collections::set_of;
+use base::collections::{map_of, set_of};
 use base::ids::{ClusterId, RelayId, RoomName};
 use base::limits;
 use base::time::Time;
@@ -304,7 +304,7 @@ impl Ledger {
             let rival = |(name, reported): (&RoomName, &Register)| {
                 Some((name.clone(), self.next.register(name).chosen.rival(&reported.chosen)?))
             };
-            let rooms = peer.registers.iter().filter_map(rival).collect();
+            let rooms = map_of(peer.registers.iter().filter_map(rival));
             self.next.rivals.insert(*relay, rooms);
         }
         let others = set_of(self.others());

@@ -8,6 +8,7 @@ use super::blocks::holdings::HolderMap;
 use super::blocks::placement;
 use crate::context::Context;
 use crate::wire::peer::{BlockMessage, IncompleteText, Manifest, PeerMessage};
+use base::collections::map_of;
 use base::ids::{DocumentId, Kind, NodeId};
 use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,7 +61,7 @@ impl LossDetector {
     pub fn begin(known: &[IncompleteText], now: Time) -> LossDetector {
         let found =
             known.iter().cloned().map(|text| (text.document, MissingBlocks { text, lost: BTreeSet::new() }));
-        let mut losses = LossDetector { found: found.collect(), ..LossDetector::default() };
+        let mut losses = LossDetector { found: map_of(found), ..LossDetector::default() };
         losses.schedule_full_scan(now);
         losses
     }

@@ -7,6 +7,7 @@ use crate::api::What;
 use crate::context::{Env, Observing};
 use crate::contract::Ready;
 use crate::wire::peer::LostEntries;
+use base::collections::map_of;
 use base::ids::NodeId;
 use base::limits;
 use base::time::Duration;
@@ -54,7 +55,7 @@ pub(crate) fn forget(env: &mut Observing<'_>) {
         (env.membership.contains(**node) || env.is_online(**node)) && now.since(lost.at) < REPORTED_FOR
     };
     env.health().lost_entries =
-        env.health.lost_entries.iter().filter(is_current).map(|(node, lost)| (*node, *lost)).collect();
+        map_of(env.health.lost_entries.iter().filter(is_current).map(|(node, lost)| (*node, *lost)));
 }
 
 pub(crate) fn warning(env: &Env) -> Option<String> {

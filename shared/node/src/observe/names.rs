@@ -3,6 +3,7 @@
 use crate::context::Env;
 use crate::naming::{distinct, friendly_name};
 use crate::state_machine::{Command, MemberRecord, Stamped};
+use base::collections::map_of;
 use base::ids::{Kind, NodeId};
 use raft::{Index, Payload};
 use std::collections::{BTreeMap, BTreeSet};
@@ -69,7 +70,7 @@ pub(crate) fn names_of(env: &Env, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, 
         let is_shared = members_called[&name] > 1;
         (*node, distinct(*node, name, is_shared))
     };
-    nodes.iter().map(name).collect()
+    map_of(nodes.iter().map(name))
 }
 
 /// Falls back to the id for an unknown member.

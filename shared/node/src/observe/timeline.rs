@@ -9,6 +9,7 @@ use crate::context::Env;
 use crate::contract::Ready;
 use crate::state_machine::{Action, Change, Job, JobState, Quarantine};
 use crate::wire::peer::StoreStatus;
+use base::collections::map_of;
 use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
 use raft::{Membership, Message, Term};
@@ -187,7 +188,7 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
             }
             Change::DocumentsDescribed(ids) => {
                 let fields = |id: &DocumentId| (*id, state.fields.of(*id));
-                ready.events.push(Event::Fields(ids.iter().map(fields).collect()));
+                ready.events.push(Event::Fields(map_of(ids.iter().map(fields))));
                 continue;
             }
             Change::JobSubmitted(id) | Change::JobEnded(id) => {

@@ -6,6 +6,7 @@ use super::fields::{TextFields, check_fields, check_name, merge_fields};
 use super::state::{Author, Document};
 use crate::block::BlockRef;
 use crate::state_machine::{NewText, Uploaded};
+use base::collections::map_of;
 use base::ids::{DocumentId, Hash};
 use base::time::Time;
 use catalogue::{Catalogue, Commit, IndexKey, Person, Step, Text, Texts, TextsMut};
@@ -233,7 +234,7 @@ impl StateMachine {
         match step {
             Step::Describe { fields, .. } => {
                 let values = fields.iter().map(|(name, field)| (name.clone(), field.value.clone()));
-                check_fields(&values.collect()).map_err(Rejection::Invalid)?;
+                check_fields(&map_of(values)).map_err(Rejection::Invalid)?;
                 self.sums.check_room()
             }
             Step::Rename { name, .. } => check_name(name).map_err(Rejection::Invalid),
@@ -290,7 +291,7 @@ impl StateMachine {
         }
         let described = texts.keys().copied().collect();
         texts.retain(|id, set| is_recorded(self, *id, set));
-        let former = texts.keys().map(|id| (*id, self.state.fields.of(*id))).collect();
+        let former = map_of(texts.keys().map(|id| (*id, self.state.fields.of(*id))));
         for (id, fields) in changed {
             self.write_fields(id, fields, changes);
         }

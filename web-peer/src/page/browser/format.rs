@@ -41,7 +41,11 @@ pub fn seconds(micros: u64) -> String {
     match micros {
         0..1_000 => "under 1 ms".to_owned(),
         1_000..1_000_000 => format!("{} ms", micros / 1_000),
-        1_000_000..60_000_000 => format!("{:.1} s", micros as f64 / 1e6),
+        1_000_000..60_000_000 => {
+            // Formatting a float would add its tables to the first load.
+            let tenths = (micros + 50_000) / 100_000;
+            format!("{}.{} s", tenths / 10, tenths % 10)
+        }
         _ => format!("{} min {} s", micros / 60_000_000, micros / 1_000_000 % 60),
     }
 }

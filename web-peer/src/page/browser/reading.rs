@@ -108,12 +108,12 @@ pub enum Plain {
 }
 
 /// This mostly waits for the browser, so it can run for many files at once.
-pub async fn as_plain_text(file: &InputFile, is_plain: IsPlain) -> Plain {
+pub async fn as_plain_text(file: &InputFile) -> Plain {
     let blob = match &file.blob {
         Ok(blob) => blob,
         Err(why) => return Plain::Unreadable(why.clone()),
     };
-    match read_utf8(file, blob, is_plain).await {
+    match read_utf8(file, blob).await {
         Ok(Some(text)) => Plain::Text(Box::new(text)),
         Ok(None) => Plain::Other(blob.clone()),
         Err(thrown) => Plain::Unreadable(text_of(&thrown)),
@@ -121,7 +121,7 @@ pub async fn as_plain_text(file: &InputFile, is_plain: IsPlain) -> Plain {
 }
 
 /// The text of a file whose bytes are UTF-8 already.
-async fn read_utf8(file: &InputFile, blob: &Blob, is_plain: IsPlain) -> Result<Option<ReadText>, JsValue> {
+async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, JsValue> {
     let InputFile { name, encoding, .. } = file;
     // Each read of a blob is a round trip to another process, so a small file is read only once.
     let mut content = Attachment::Blob(blob.clone());
@@ -130,7 +130,7 @@ async fn read_utf8(file: &InputFile, blob: &Blob, is_plain: IsPlain) -> Result<O
     }
     let head = content.read(0, HEAD_BYTES).await?;
     let mark = if head.starts_with(UTF_8_MARK) { UTF_8_MARK.len() } else { 0 };
-    if encoding.is_some() || !is_plain(name, &head[mark..]) {
+    if encoding.is_some() || !texts::is_plain(name, &head[mark..]) {
         return Ok(None);
     }
 
@@ -295,6 +295,3 @@ async fn read(
         }
     }
 }
-
-/// See [`texts::is_plain`].
-pub type IsPlain = fn(&str, &[u8]) -> bool;

@@ -3,9 +3,8 @@
 //! The released page is split into a main module and one module per [`Part`] (`bin/app_split.rs`). The splitter puts code into a
 //! part's module if nothing but that part's [`Render`] refers to it, so the rest of the page must not use a part's components.
 
+use super::adding::AddFiles;
 use super::model::Model;
-use super::table_import::PairRows;
-use crate::page::browser::reading::{InputFile, IsPlain};
 use futures_util::future::LocalBoxFuture;
 use std::sync::OnceLock;
 use yew::platform::spawn_local;
@@ -19,7 +18,7 @@ pub enum Part {
     Keys,
     /// *Invite*, the entrance, and the list of rooms.
     Rooms,
-    /// The controls that add texts: the form for pasting, the detection of formats, progress, and the preview of tables.
+    /// All that adds texts: reading and uploading files, their progress, the form for pasting, and the preview of tables.
     Files,
     /// What only the static site needs. It shows nothing.
     Site,
@@ -49,31 +48,9 @@ pub fn use_preload(parts: &'static [Part], is_needed: bool) {
     });
 }
 
-/// If the page's own relay has gone, its name alone decides whether a file is plain text.
-pub async fn is_plain() -> IsPlain {
-    let by_name: IsPlain = |name, head| {
-        let extension = name.rsplit_once('.').map(|(_, end)| end).filter(|end| !end.contains([' ', '/']));
-        extension.is_none_or(|end| end.eq_ignore_ascii_case("txt")) && !head.contains(&0)
-    };
-    file_tools().await.map_or(by_name, |tools| tools.is_plain)
-}
-
-pub async fn file_tools() -> Option<FileTools> {
-    load(Part::Files).await.and_then(|Render(_, tools)| tools)
-}
-
-/// The code of [`Part::Files`] that an upload calls.
+/// Renders a part. [`Part::Files`] also has the code that adds files.
 #[derive(Clone, Copy)]
-pub struct FileTools {
-    pub is_plain: IsPlain,
-    /// Returns notes on the files that it has removed.
-    pub remove_clutter: fn(&mut Vec<InputFile>) -> Vec<String>,
-    pub pair_rows: PairRows,
-}
-
-/// Renders a part.
-#[derive(Clone, Copy)]
-pub struct Render(pub(crate) fn(&Props) -> Html, pub(crate) Option<FileTools>);
+pub struct Render(pub(crate) fn(&Props) -> Html, pub(crate) Option<AddFiles>);
 
 #[derive(PartialEq, Properties)]
 pub struct Props {

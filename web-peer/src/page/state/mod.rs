@@ -1,5 +1,6 @@
 //! What the page knows, and what changes it. Nothing here draws.
 
+pub mod adding;
 pub mod analysis;
 pub mod basis;
 pub mod controller;

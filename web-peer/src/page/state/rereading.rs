@@ -1,5 +1,6 @@
 //! Reads stored texts again, as transcripts or as prose. The room has their labels, so their files are not needed.
 
+use super::adding::Files;
 use super::controller::Controller;
 use super::model::{Model, is_of_folder};
 use crate::page::browser::address::RoomAddress;
@@ -66,7 +67,7 @@ impl Controller {
                     ..InputFile::of(&format!("{}.txt", text.id), &content)
                 });
             }
-            controller.count_with_fields(files, fields, mode).await;
+            controller.add(Files::Made(files, fields), mode).await;
         });
     }
 }

@@ -3,7 +3,6 @@
 
 use super::controller::Controller;
 use super::group_import::{Ended, GroupImport};
-use super::loading;
 use super::model::{Action, Model, TableProgress, may_change};
 use super::upload::{SMALL_UPLOADS_AT_ONCE, StoredText, Taken};
 use crate::client::Client;
@@ -61,10 +60,8 @@ impl Interrupted {
     }
 }
 
-pub type PairRows = fn(&[Document], &BTreeMap<DocumentId, TextFields>, &BTreeSet<DocumentId>) -> Replacement;
-
 /// Plans how `rows` replace others among the room's `texts`.
-pub fn pair_rows(
+fn pair_rows(
     texts: &[Document],
     fields: &BTreeMap<DocumentId, TextFields>,
     rows: &BTreeSet<DocumentId>,
@@ -102,15 +99,11 @@ impl Controller {
         if rows.is_empty() {
             return OtherVersions::default();
         }
-        let Some(tools) = loading::file_tools().await else {
-            self.report("The table's earlier rows still count. Reload the page, and try again.".to_owned());
-            return OtherVersions::default();
-        };
         let Some(Ok(Reply::Texts { documents, fields, .. })) = self.ask(Request::ListTexts).await else {
             return OtherVersions::default();
         };
 
-        let plan = (tools.pair_rows)(&documents, &fields, rows);
+        let plan = pair_rows(&documents, &fields, rows);
         self.set_fields(plan.changes.into_iter().collect()).await;
         OtherVersions { replaced: plan.replaced, kept: plan.kept }
     }

@@ -1,7 +1,7 @@
 //! Counts the user's files: extracts their texts, uploads them, and submits one job for all.
 
-use super::controller::{Controller, counting};
-use super::loading;
+use super::adding::Files;
+use super::controller::Controller;
 use super::model::{Action, EncodingQuestion, PendingTable, Problem, Upload};
 use crate::client::Client;
 use crate::page::browser::reading::{
@@ -9,7 +9,7 @@ use crate::page::browser::reading::{
 };
 use crate::page::browser::{address, person};
 use api::OtherVersions;
-use base::ids::{DocumentId, JobId};
+use base::ids::DocumentId;
 use base::limits;
 use bridge::files::RefusedFile;
 use bridge::{UploadOptions, UploadProgress, Uploaded};
@@ -17,10 +17,9 @@ use catalogue::reserved::{is_of_table, is_own_field};
 use catalogue::{Container, Fate, Field, Origin, Placement, Report, Upload as Details, file_in_download};
 use futures_util::future::{AbortHandle, Abortable};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use gloo_timers::future::TimeoutFuture;
-use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::api::{Request, RequestError};
 use node::authorship::{AUTHOR, author_in};
-use node::state_machine::{JobKind, Retention, TextFields};
+use node::state_machine::{Retention, TextFields};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use words::Mode;
@@ -30,10 +29,6 @@ const UPLOADS_AT_ONCE: usize = 4;
 
 /// Small uploads mostly wait for round trips and syncs, which concurrent uploads share.
 pub(super) const SMALL_UPLOADS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
-
-/// Retry for five minutes, as uploads do, to outlast a restart of the relay.
-const ATTEMPTS_MAX: u32 = 600;
-const ATTEMPT_INTERVAL_MS: u32 = 500;
 
 /// The maximum number of files named in a message.
 const NAMED_MAX: usize = 20;
@@ -109,29 +104,18 @@ fn details_of(
 }
 
 impl Controller {
-    /// Stores the texts of files, and counts them together.
-    pub fn count(&self, mut files: Vec<InputFile>, mode: Mode) {
-        self.spawn(async move |controller| {
-            // Without these tools, a file that is not plain text is refused in any case.
-            if let Some(tools) = loading::file_tools().await {
-                for note in (tools.remove_clutter)(&mut files) {
-                    controller.report(note + ".");
+    /// The work of [`Controller::add`]. Only `entry_points` may refer to it, or it would be part of every first load.
+    pub async fn read_and_upload(self, files: Files, mode: Mode) -> bool {
+        let (files, fields) = match files {
+            Files::Made(files, fields) => (files, fields),
+            Files::Chosen(mut files) => {
+                for note in texts::remove_clutter(&mut files, |file| &file.name, &mut |_| None) {
+                    self.report(note + ".");
                 }
+                (files, Vec::new())
             }
-            controller.count_with_fields(files, Vec::new(), mode).await;
-        });
-    }
+        };
 
-    /// Like [`Controller::count`], and gives the texts of each file its `fields`. Returns whether all were accepted.
-    pub async fn count_with_fields(
-        &self,
-        files: Vec<InputFile>,
-        fields: Vec<TextFields>,
-        mode: Mode,
-    ) -> bool {
-        if address::only_watches() && !files.is_empty() {
-            self.report("No files were added, because this link is view-only.".to_owned());
-        }
         let Some(client) = self.client().filter(|_| !files.is_empty()) else { return false };
         address::ask_to_keep_storage();
         self.open(None);
@@ -187,8 +171,7 @@ impl Controller {
         let is_small =
             |file: &InputFile| file.blob.as_ref().is_ok_and(|blob| blob.size() <= SMALL_FILE_BYTES);
         let at_once = if files.iter().all(is_small) { SMALL_UPLOADS_AT_ONCE } else { UPLOADS_AT_ONCE };
-        let is_plain = loading::is_plain().await;
-        let plain = stream::iter(files).map(|file| as_plain_text(file, is_plain)).buffered(at_once);
+        let plain = stream::iter(files).map(as_plain_text).buffered(at_once);
         let read =
             stream::unfold((Reading::default(), plain, 0), |(mut reading, mut plain, at)| async move {
                 let file = files.get(at)?;
@@ -361,32 +344,5 @@ impl Controller {
             files => format!("{files} files are not counted:"),
         };
         self.dispatch(Action::Problem(Problem { key: self.next_key(), message, details }));
-    }
-
-    pub async fn submit(&self, documents: Vec<DocumentId>, mode: Mode) -> Option<JobId> {
-        if documents.len() > limits::JOB_DOCUMENTS_MAX {
-            let hint = format!("count {} at a time, at most", limits::JOB_DOCUMENTS_MAX);
-            self.report(api::one_line(&format!("These are {} texts", documents.len()), &hint));
-            return None;
-        }
-        let is_temporary = |code| matches!(code, ErrorCode::NotReady | ErrorCode::NoQuorum | ErrorCode::Busy);
-        let mut attempt = 1;
-        loop {
-            match self.ask(counting(None, documents.clone(), mode, JobKind::Words)).await? {
-                Ok(Reply::Job(job)) => {
-                    self.select(job.id);
-                    return Some(job.id);
-                }
-                Err(error) if is_temporary(error.code) && attempt < ATTEMPTS_MAX => {
-                    attempt += 1;
-                    TimeoutFuture::new(ATTEMPT_INTERVAL_MS).await;
-                }
-                Err(error) => {
-                    self.complain(&error);
-                    return None;
-                }
-                Ok(_) => return None,
-            }
-        }
     }
 }

@@ -52,20 +52,37 @@ fn with_names(model: &Model, line: &Line<'_>) -> Html {
 
 /// Announces leaders, the quorum and finished counts to screen readers, in every view.
 #[component]
-pub fn Announcer(props: &ModelProps) -> Html {
-    let is_news = |line: &Line<'_>| {
-        let what = &line.happening.what;
-        is_for_manager()
-            && matches!(
-                what,
-                What::LeaderElected { .. } | What::QuorumLost | What::QuorumRestored | What::JobDone { .. }
-            )
-    };
+pub fn Announcer(ModelProps { model }: &ModelProps) -> Html {
+    let mut happenings = model.happenings.iter().enumerate().filter(|_| is_for_manager());
+    let latest = happenings
+        .find_map(|(index, happening)| Some((model.happened - index, news(model, &happening.what)?)));
     html! {
         <div id="announcer" class="unseen" aria-live="polite">
-            { for lines(&props.model).filter(is_news).take(1).map(|line| html! { <p key={line.number}>{ line.text }</p> }) }
+            { for latest.map(|(number, text)| html! { <p key={number}>{ format::sentence(text) }</p> }) }
         </div>
     }
+}
+
+/// The sentence for an event that is announced. Unlike [`describe`], this is part of the first load.
+fn news(model: &Model, what: &What) -> Option<String> {
+    Some(match what {
+        What::LeaderElected { name, term, after_micros: 0, .. } => format!("{name} leads in term {term}"),
+        What::LeaderElected { name, term, after_micros, .. } => {
+            format!("{name} leads in term {term}, after {}", seconds(*after_micros))
+        }
+        What::QuorumLost => {
+            "The quorum is lost: nothing can be written until more voters are back".to_owned()
+        }
+        What::QuorumRestored => "The quorum is back".to_owned(),
+        What::JobDone { job, total, unique, micros } => {
+            let is_of_phrases = model.jobs.get(job).is_some_and(|job| job.kind.sequence().is_some());
+            let counted = if is_of_phrases { "phrases" } else { "words" };
+            let total = count(*total);
+            let unique = count(*unique);
+            format!("Counted {total} {counted}, {unique} different, in {}", seconds(*micros))
+        }
+        _ => return None,
+    })
 }
 
 struct Line<'a> {
@@ -169,14 +186,9 @@ fn describe(model: &Model, what: &What) -> String {
         What::LevelRaised { level } => format!("The cluster upgraded to protocol level {level}"),
         What::LeaderHandsOver { name, .. } => format!("{name} hands over"),
         What::LeaderLost { name, .. } => format!("Leader {name} was lost"),
-        What::LeaderElected { name, term, after_micros: 0, .. } => format!("{name} leads in term {term}"),
-        What::LeaderElected { name, term, after_micros, .. } => {
-            format!("{name} leads in term {term}, after {}", seconds(*after_micros))
+        What::LeaderElected { .. } | What::QuorumLost | What::QuorumRestored | What::JobDone { .. } => {
+            news(model, what).unwrap_or_default()
         }
-        What::QuorumLost => {
-            "The quorum is lost: nothing can be written until more voters are back".to_owned()
-        }
-        What::QuorumRestored => "The quorum is back".to_owned(),
         What::DocumentAdded { document, bytes: size, by, .. } => {
             // A newcomer does not learn the names of deleted texts.
             let name = model.document_name(*document);
@@ -194,13 +206,6 @@ fn describe(model: &Model, what: &What) -> String {
         }
         What::JobSubmitted { by: Some(by), .. } => format!("{by} started a count"),
         What::JobSubmitted { .. } => "Counting started".to_owned(),
-        What::JobDone { job, total, unique, micros } => {
-            let is_of_phrases = model.jobs.get(job).is_some_and(|job| job.kind.sequence().is_some());
-            let counted = if is_of_phrases { "phrases" } else { "words" };
-            let total = count(*total);
-            let unique = count(*unique);
-            format!("Counted {total} {counted}, {unique} different, in {}", seconds(*micros))
-        }
         What::JobFailed { reason, .. } => format!("A count failed: {reason}"),
         What::JobCancelled { by: Some(by), .. } => format!("{by} cancelled a count"),
         What::JobCancelled { .. } => "A count was cancelled".to_owned(),

@@ -4,6 +4,7 @@
 use crate::example::{ExampleText, parse};
 use crate::page::browser::address::RoomAddress;
 use crate::page::browser::reading::InputFile;
+use crate::page::state::adding::Files;
 use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::question::Question;
 use crate::page::state::word_rules::use_mode;
@@ -91,7 +92,7 @@ impl Controller {
             (InputFile::of(&format!("{FOLDER}{title}"), text.as_bytes()), TextFields::from(fields))
         });
         let (files, fields) = texts.unzip();
-        self.count_with_fields(files, fields, mode).await;
+        self.add(Files::Made(files, fields), mode).await;
         self.open(question);
     }
 }

@@ -3,6 +3,7 @@
 use crate::page::browser::address::session;
 use crate::page::browser::reading::InputFile;
 use crate::page::browser::{person, storage};
+use crate::page::state::adding::Files;
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::Action;
 use crate::page::state::word_rules::use_mode;
@@ -88,7 +89,7 @@ pub fn Paste() -> Html {
             if is_named {
                 person::set_name(&name).await;
             }
-            if controller.count_with_fields(vec![file_of(&title, &text)], Vec::new(), mode).await {
+            if controller.add(Files::Made(vec![file_of(&title, &text)], Vec::new()), mode).await {
                 save().await;
             } else {
                 DRAFT.set(draft);
