@@ -384,7 +384,7 @@ export interface Cluster {
   documents(): Promise<Table<Document>>;
   /** Renames the text with this id. It keeps its fields and results. */
   rename(document: string, name: string): Promise<void>;
-  /** Deletes the text with this id, and the results of its counts unless `keepResults` is set. */
+  /** Deletes the text with this id, its earlier versions, and the results of its counts unless `keepResults` is set. */
   remove(document: string, options?: { keepResults?: boolean }): Promise<void>;
   /** Returns the members, the leader and the health of the cluster. */
   status(): Promise<Status>;

@@ -120,7 +120,7 @@ class Cluster(_questions.Stored):
         self._connection.fetch("PATCH", "versions", body, {"content-type": "application/json"})
 
     def remove(self, document: str, *, keep_results: bool = False) -> None:
-        """Deletes the text with this id, and the results of its counts unless `keep_results` is set."""
+        """Deletes the text with this id, its earlier versions, and the results of its counts unless `keep_results` is set."""
         query = "?keep_results=true" if keep_results else ""
         self._connection.fetch("DELETE", f"documents/{quote(document, safe='')}{query}")
 

@@ -156,6 +156,31 @@ pub struct Described {
     pub described: usize,
 }
 
+/// A request to delete texts.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct Deletion {
+    /// Selections: ids, names, or conditions such as `year<1815`. `*` selects all texts.
+    pub documents: Vec<String>,
+    /// Keep the results of the jobs that counted them. They still show their words.
+    #[serde(default)]
+    pub keep_results: bool,
+}
+
+/// The response to a deletion.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct Deleted {
+    /// The texts and rows, with their earlier versions. If there are more than 100,000 rows, a whole table stands for its own.
+    pub removed: Vec<DocumentId>,
+    /// The number of deleted texts and rows.
+    pub texts: u64,
+    /// What the conditions have left out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}
+
 /// The texts of a room.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]

@@ -32,6 +32,8 @@ pub enum Query {
     TextsOfFile(String),
     /// What was left out of a transcript.
     Labels(DocumentId),
+    /// All other versions of those of these texts that are current, also in the trash.
+    OtherVersions(Vec<DocumentId>),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -100,6 +102,14 @@ impl Catalogue {
                 }
             }
             Query::Labels(text) => Answer::Labels(self.labels_of(*text).cloned()),
+            Query::OtherVersions(ids) => {
+                let mut versions = Vec::new();
+                for id in ids.iter().filter(|id| self.is_current(**id)) {
+                    let all = self.source_of(*id).map_or(&[][..], |source| &source.versions);
+                    versions.extend(all.iter().filter(|version| *version != id));
+                }
+                Answer::Texts(versions)
+            }
             Query::TextsOfFile(path) => {
                 let sources = self.sources_in_file(path).into_iter();
                 Answer::Texts(

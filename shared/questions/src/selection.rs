@@ -78,12 +78,6 @@ impl Selection {
         terms
     }
 
-    /// If the selection takes texts only by a guess, such as that a bar means "or", says what to write instead.
-    pub fn widening_guess(&self, all: RoomFields<'_>) -> Option<String> {
-        let mut conditions = self.terms(&|_| false).into_iter().flat_map(|term| term.conditions).flatten();
-        conditions.find_map(|condition| condition.widening_guess(all))
-    }
-
     /// The names that [`Selection::terms`] may ask `is_text` about, apart from ids. Only those rows need to be looked up.
     pub fn possible_names(&self) -> Vec<String> {
         let pieces: Vec<&str> = self.as_str().split(',').filter(|piece| !piece.trim().is_empty()).collect();

@@ -1,7 +1,7 @@
 //! All that a group has of its rows, apart from their texts. Rows are named by their position in the group.
 
 use crate::varint::{Reader, Writer};
-use crate::{Column, Malformed, Values};
+use crate::{Column, Malformed, Original, Overridden, Values};
 use base::ids::{DocumentId, Hash};
 use base::time::Time;
 use std::collections::BTreeMap;
@@ -21,6 +21,7 @@ pub struct Columns {
     pub cells: Vec<(String, Column)>,
     /// The fields that people have set. An empty value clears a field.
     pub typed: Vec<(String, Column)>,
+    pub overridden: Overridden,
     /// The rows that do not count.
     pub retired: BTreeMap<u32, Retired>,
 }
@@ -86,6 +87,20 @@ impl Columns {
         self.cells.iter().any(|(known, _)| is_same_name(known, header))
     }
 
+    /// An empty value has cleared the field.
+    pub fn typed_value(&self, row: usize, name: &str) -> Option<&str> {
+        self.typed.iter().find(|(known, _)| is_same_name(known, name))?.1.get(row)
+    }
+
+    /// A cell as the file had it, even if a typed value overrides it.
+    pub fn original(&self, row: usize, name: &str) -> Original {
+        if self.typed_value(row, name).is_some() {
+            return self.overridden.get(row, name);
+        }
+        let cells = self.cells.iter().filter(|(header, _)| is_same_name(header, name));
+        Original::of(cells.filter_map(|(_, column)| column.get(row)).next())
+    }
+
     /// Includes the empty values of cleared fields.
     pub fn typed_fields(&self, row: usize) -> Values {
         let mut fields = Values::new();
@@ -117,6 +132,7 @@ impl Columns {
 
     /// The cell that it overrides is dropped, since a person may have cleared it for privacy.
     pub fn set_typed(&mut self, row: usize, name: &str, value: &str) {
+        self.overridden.set(row, name, self.original(row, name));
         for (_, column) in self.cells.iter_mut().filter(|(header, _)| is_same_name(header, name)) {
             column.set(row, None);
         }
@@ -170,6 +186,8 @@ impl Columns {
         for (position, row) in (0..).zip(rows) {
             retired.extend(self.retired.get(row).map(|how| (position, *how)));
         }
+        let mut overridden = Overridden::default();
+        overridden.append(0, &self.overridden, rows.iter().map(|row| *row as usize));
         Columns {
             offsets: numbers(&self.offsets),
             lengths: numbers(&self.lengths),
@@ -178,6 +196,7 @@ impl Columns {
             names: self.names.select(rows),
             cells: named(&self.cells),
             typed: named(&self.typed),
+            overridden,
             retired,
         }
     }
@@ -191,6 +210,7 @@ impl Columns {
         self.digests.extend(&other.digests);
         self.retired.extend(other.retired.iter().map(|(row, how)| (rows as u32 + row, *how)));
         self.names.append(rows, &other.names);
+        self.overridden.append(rows, &other.overridden, 0..other.len());
 
         for (own, more) in [(&mut self.cells, &other.cells), (&mut self.typed, &other.typed)] {
             for (name, column) in more {
@@ -231,6 +251,7 @@ impl Columns {
         for how in self.retired.values() {
             how.write(&mut out);
         }
+        self.overridden.write(&mut out);
         out.0
     }
 
@@ -257,11 +278,12 @@ impl Columns {
         let cells = read_named(&mut reader, rows)?;
         let typed = read_named(&mut reader, rows)?;
         let mut columns =
-            Columns { offsets, lengths, numbers, digests, names, cells, typed, retired: BTreeMap::new() };
+            Columns { offsets, lengths, numbers, digests, names, cells, typed, ..Columns::default() };
         for offset in retired {
             let row = columns.position_of(offset).ok_or(Malformed)?;
             columns.retired.insert(row as u32, Retired::read(&mut reader)?);
         }
+        columns.overridden = Overridden::read(&mut reader)?;
         Ok(columns)
     }
 }

@@ -1,7 +1,7 @@
 //! A table in memory, without its texts.
 
 use crate::columns::is_same_name;
-use crate::{Columns, GroupRecord, Retired, RowEdit, Values, is_in_table, row_id, serial_of};
+use crate::{Columns, Digest, GroupRecord, Retired, RowEdit, Values, is_in_table, row_id, serial_of};
 use base::ids::DocumentId;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -111,6 +111,20 @@ impl Table {
         self.columns(row).fields(row.position as usize, &self.fields)
     }
 
+    pub(crate) fn digest(&self, row: Row) -> Digest {
+        self.columns(row).digests[row.position as usize]
+    }
+
+    /// The cell as the file has it, unless a typed value overrides it.
+    pub(crate) fn cell(&self, row: Row, header: &str) -> Option<&str> {
+        let (_, column) = self.columns(row).cells.iter().find(|(known, _)| known == header)?;
+        column.get(row.position as usize)
+    }
+
+    pub(crate) fn typed_fields(&self, row: Row) -> Values {
+        self.columns(row).typed_fields(row.position as usize)
+    }
+
     pub fn retirement(&self, row: Row) -> Option<Retired> {
         self.columns(row).retirement(row.position as usize)
     }
@@ -135,7 +149,9 @@ impl Table {
     pub fn forget_typed(&mut self, name: &str) {
         for group in &mut self.groups {
             if group.columns.typed.iter().any(|(known, _)| is_same_name(known, name)) {
-                group.columns_mut().typed.retain(|(known, _)| !is_same_name(known, name));
+                let columns = group.columns_mut();
+                columns.typed.retain(|(known, _)| !is_same_name(known, name));
+                columns.overridden.forget(name);
             }
         }
     }

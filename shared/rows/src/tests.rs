@@ -1,5 +1,7 @@
 //! A row is written as `text` or `text header=value …`. The header `name` gives it a name in place of a cell.
 
+mod typed_values;
+
 use crate::*;
 use base::ids::DocumentId;
 use base::time::Time;
@@ -193,16 +195,6 @@ fn a_row_that_is_inserted_at_the_top_changes_no_stored_group() {
 }
 
 #[test]
-fn typed_fields_stay_with_their_rows_when_one_above_them_goes() {
-    let mut stored = Stored::of(&["a", "b", "c"]);
-    stored.set(1, "code", "x");
-    stored.set(3, "code", "y");
-    let tally = stored.import(&["b", "c"]);
-    assert_eq!(stored.counted(), ["2 b", "3 c code=y"]);
-    assert_eq!(tally.replaced, [row_id(TABLE, 1)]);
-}
-
-#[test]
 fn the_order_of_the_columns_does_not_matter() {
     let mut stored = Stored::of(&["a x=1 y=2", "b x=2 y=1"]);
     stored.import(&["a y=2 x=1", "b y=1 x=2"]);
@@ -210,71 +202,12 @@ fn the_order_of_the_columns_does_not_matter() {
 }
 
 #[test]
-fn typed_fields_pass_on_when_a_column_is_removed_or_added_but_its_cells_do_not() {
-    let mut stored = Stored::of(&["yes id=1 mail=ann", "yes id=2 mail=bob"]);
-    stored.set(2, "code", "x");
-    stored.import(&["yes id=2", "yes id=1"]);
-    assert_eq!(stored.counted(), ["3 yes code=x id=2", "4 yes id=1"]);
-
-    stored.import(&["yes id=1 age=5", "yes id=2 age=6"]);
-    assert_eq!(stored.counted(), ["5 yes age=5 id=1", "6 yes age=6 code=x id=2"]);
-}
-
-#[test]
-fn a_corrected_row_inherits_typed_fields_by_its_name_but_not_by_its_number() {
-    let mut stored = Stored::of(&["a name=ann", "b", "c"]);
-    stored.set(1, "code", "x");
-    stored.set(2, "code", "y");
-    let tally = stored.import(&["A name=ann", "B", "c"]);
-    assert_eq!(stored.counted(), ["4 A code=x", "5 B", "3 c"]);
-    assert_eq!(tally.left_behind, [("code".to_owned(), 1)].into());
-}
-
-#[test]
-fn a_new_cell_wins_over_a_field_that_was_typed_for_the_earlier_version() {
-    let mut stored = Stored::of(&["a name=ann year=1"]);
-    stored.set(1, "year", "2");
-    stored.import(&["a name=ann year=3"]);
-    assert_eq!(stored.counted(), ["2 a year=3"]);
-}
-
-#[test]
-fn equal_rows_keep_their_typed_fields_while_their_number_stays() {
-    let mut stored = Stored::of(&["yes", "no", "yes"]);
-    stored.set(3, "code", "x");
-    stored.import(&["new", "yes", "no", "yes"]);
-    assert_eq!(stored.counted(), ["4 new", "1 yes", "2 no", "3 yes code=x"]);
-}
-
-#[test]
-fn when_one_of_equal_rows_goes_the_fields_in_which_they_differ_become_uncertain() {
-    let mut stored = Stored::of(&["yes", "yes", "no"]);
-    for (serial, code) in [(1, "x"), (2, "y")] {
-        stored.set(serial, "code", code);
-        stored.set(serial, "wave", "1");
+fn a_file_with_mostly_other_rows_replaces_them_only_if_it_is_known_to_be_the_same() {
+    for (leaving, expected) in [(Leaving::UnlessMost, (0, 3, 5)), (Leaving::AsVersions, (3, 0, 2))] {
+        let mut stored = Stored::of(&["a", "b", "c"]);
+        let tally = stored.import_with(&["x", "y"], leaving);
+        assert_eq!((tally.replaced.len(), tally.kept.len(), stored.counted().len()), expected);
     }
-    let tally = stored.import(&["yes", "no"]);
-    assert_eq!(stored.counted(), ["1 yes code (uncertain)=x wave=1", "3 no"]);
-    assert_eq!(tally.left_behind, [("code".to_owned(), 1)].into());
-}
-
-#[test]
-fn a_typed_field_becomes_uncertain_when_an_equal_row_is_inserted_above_but_not_when_one_is_appended() {
-    let mut stored = Stored::of(&["no", "maybe", "yes"]);
-    stored.set(3, "code", "x");
-    let mut appended = stored.clone();
-
-    stored.import(&["yes", "no", "maybe", "yes"]);
-    assert_eq!(stored.counted(), ["3 yes code (uncertain)=x", "1 no", "2 maybe", "4 yes"]);
-    appended.import(&["no", "maybe", "yes", "yes"]);
-    assert_eq!(appended.counted(), ["1 no", "2 maybe", "3 yes code=x", "4 yes"]);
-}
-
-#[test]
-fn a_file_with_mostly_other_rows_replaces_none() {
-    let mut stored = Stored::of(&["a", "b", "c"]);
-    let tally = stored.import(&["x", "y"]);
-    assert_eq!((tally.replaced.len(), tally.kept.len(), stored.counted().len()), (0, 3, 5));
 }
 
 #[test]
@@ -296,20 +229,6 @@ fn a_row_that_is_deleted_while_the_file_is_being_read_stays_deleted() {
     stored.delete(&[1]);
     stored.table = pairing.finish(stored.table, Vec::new(), Leaving::AsVersions).table;
     assert_eq!(stored.counted(), ["2 b"]);
-}
-
-#[test]
-fn a_table_that_replaces_another_inherits_its_typed_fields() {
-    let mut old = Stored::of(&["a name=ann", "b name=bob"]);
-    old.set(1, "code", "x");
-    let new =
-        Table { id: DocumentId::from_bytes([8; 10]), ..Stored::of(&["b name=bob", "A name=ann"]).table };
-    let heir = new.rows().nth(1).unwrap();
-
-    let inherited = Pairing::supersede(&mut old.table, &new, &mut Tally::default());
-    assert_eq!(inherited, [(heir, "code".to_owned(), "x".to_owned())]);
-    assert_eq!(old.table.retirement(old.row(1)), Some(Retired::Replaced(new.id_of(heir))));
-    assert_eq!(old.counted(), ["2 b"]);
 }
 
 #[test]
@@ -384,7 +303,7 @@ fn columns() -> impl Strategy<Value = Columns> {
         let mut distance = 0;
         for (line, typed, retired, gap) in rows {
             let mut one = groups_of(&[line]).remove(0).columns;
-            typed.inspect(|value| one.set_typed(0, "code", value));
+            typed.inspect(|value| one.set_typed(0, if gap % 2 == 0 { "x" } else { "code" }, value));
             one.retired.extend(retired.map(|how| (0, how)));
             columns.append(&one, distance);
             distance += gap;
@@ -397,7 +316,8 @@ fn columns() -> impl Strategy<Value = Columns> {
 fn described(columns: &Columns) -> Vec<String> {
     let row = |row: usize| {
         let Columns { offsets, lengths, numbers, digests, names, .. } = columns;
-        let fields = (columns.fields(row, &Values::new()), columns.typed_fields(row));
+        let fields =
+            (columns.fields(row, &Values::new()), columns.typed_fields(row), columns.original(row, "x"));
         let place = (offsets[row], numbers[row], columns.retirement(row));
         format!("{:?}", (place, lengths[row], digests[row], names.get(row), fields))
     };
@@ -426,7 +346,10 @@ proptest! {
     fn columns_are_read_as_they_were_written(columns in columns()) {
         let encoded = columns.encode();
         prop_assert_eq!(described(&Columns::decode(&encoded).unwrap()), described(&columns));
-        prop_assert!((0..encoded.len()).all(|end| Columns::decode(&encoded[..end]).is_err()));
+        // Release 0.5.0 has written no originals.
+        let without_originals = Columns { overridden: Overridden::default(), ..columns.clone() }.encode();
+        let is_whole = |end: usize| Columns::decode(&encoded[..end]).is_ok();
+        prop_assert!((0..encoded.len()).all(|end| is_whole(end) == (end == without_originals.len())));
 
         let retired: Vec<u32> = columns.retired.keys().map(|row| columns.offsets[*row as usize]).collect();
         prop_assert_eq!(retired_offsets(&encoded), Ok(retired));
@@ -475,30 +398,6 @@ proptest! {
     }
 
     #[test]
-    fn a_typed_field_stays_with_an_unchanged_row_and_reaches_no_other_text(old in files(), new in files()) {
-        let mut stored = Stored::of(&old);
-        for serial in 1..=old.len() as u32 {
-            stored.set(serial, "code", &serial.to_string());
-        }
-        stored.import_with(&new, TO_TRASH);
-
-        let mut codes = Vec::new();
-        for (row, line) in stored.counted_rows().into_iter().zip(&new) {
-            let code: Option<u32> = stored.table.fields_of(row).get("code").map(|code| code.parse().unwrap());
-            let times = [&old, &new].map(|file| file.iter().filter(|other| *other == line).count());
-            if times[0] == times[1] {
-                prop_assert_eq!(code, Some(stored.serial(row)));
-                prop_assert_eq!(&old[stored.serial(row) as usize - 1], line);
-            }
-            if let Some(code) = code {
-                prop_assert_eq!(stored.text(stored.row(code)), stored.text(row));
-                prop_assert!(!codes.contains(&code));
-                codes.push(code);
-            }
-        }
-    }
-
-    #[test]
     fn the_version_that_counts_is_the_last_one_imported_or_restored_and_not_deleted(
         steps in prop::collection::vec((0..3, 0..4u32), 1..20),
     ) {
@@ -520,32 +419,6 @@ proptest! {
             let counted: Vec<&str> = stored.counted_rows().into_iter().map(|row| stored.text(row)).collect();
             prop_assert_eq!(counted, Vec::from_iter(versions.last()));
         }
-    }
-}
-
-#[test]
-fn a_title_that_recurs_passes_on_fields_only_together_with_its_id() {
-    // Names have no spaces in these files.
-    let numbered = |stored: &mut Stored, serial: u32| {
-        let row = stored.row(serial);
-        stored.table.groups[row.group as usize]
-            .columns_mut()
-            .names
-            .set(row.position as usize, Some("Great (2)"));
-    };
-    for (second, has_code) in [
-        ("pond name=Great id=2", true),
-        ("breakfast name=Great id=5", false),
-        ("breakfast name=Great", false),
-    ] {
-        let id = if second.contains("id=") { ["id=1", "id=2"] } else { ["", ""] };
-        let first = format!("room name=Great {}", id[0]);
-        let mut stored = Stored::of(&[first.clone(), format!("pool name=Great {}", id[1])]);
-        numbered(&mut stored, 2);
-        stored.set(2, "code", "pool");
-
-        stored.import(&[first.as_str(), second]);
-        assert_eq!(stored.table.fields_of(stored.row(3)).contains_key("code"), has_code, "{second}");
     }
 }
 

@@ -31,6 +31,14 @@ pub enum Stored {
     WithCopies,
 }
 
+/// What a selection is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    Reading,
+    /// A change cannot be undone, so its selection must leave no doubt.
+    Change,
+}
+
 /// A selection can test thousands of conditions on each text, so a question passes its checkpoints meanwhile.
 pub type Checkpoint<'a> = &'a dyn Fn() -> ServiceResult<()>;
 
@@ -106,7 +114,7 @@ pub fn choose_within(
             keep_permanent(&mut texts, &mut choice.rows, tables);
         }
     } else {
-        choice = Choice::of(catalogue, which, stored, checkpoint)?;
+        choice = Choice::of(catalogue, which, (stored, Purpose::Reading), checkpoint)?;
         texts.retain(|text| choice.texts.contains(&text.id));
     }
 
@@ -127,6 +135,85 @@ pub fn choose_within(
     let unreadable =
         tables.unreadable.iter().filter(|table| choice.unreadable.contains(&table.id)).cloned().collect();
     Ok(Chosen { texts, rows: choice.rows, unreadable, warnings })
+}
+
+impl Catalogue {
+    /// The texts that any of these selections names, for a deletion or for new fields.
+    ///
+    /// It refuses a blank selection, a condition without a value, and a name that several sources have. `=` matches values as written.
+    /// Also returns the tables that are named themselves.
+    pub fn choose_to_change(
+        &self,
+        selections: &[String],
+        stored: Stored,
+    ) -> ServiceResult<(Chosen, BTreeSet<DocumentId>)> {
+        if selections.is_empty() || selections.iter().any(|which| which.trim().is_empty()) {
+            return Err(request_error(
+                ErrorCode::BadRequest,
+                "a selection is blank",
+                "name the texts, or write '*' for all",
+            ));
+        }
+
+        let mut all = Choice { rows: vec![false; self.tables.rows.len()], ..Choice::default() };
+        for which in selections {
+            // A script can pass thousands of ids, and an id needs no search.
+            if which.trim().parse().is_ok_and(|id| stored == Stored::AsChosen && all.add(self, id)) {
+                continue;
+            }
+            let mut own = Choice::of(self, which.trim(), (stored, Purpose::Change), &|| Ok(()))?;
+            all.texts.append(&mut own.texts);
+            all.rows.iter_mut().zip(own.rows).for_each(|(all, own)| *all |= own);
+            all.tables.append(&mut own.tables);
+            all.unreadable.append(&mut own.unreadable);
+            all.warnings.append(&mut own.warnings);
+        }
+
+        let among = |texts: &[Document], ids: &BTreeSet<DocumentId>| {
+            texts.iter().filter(|text| ids.contains(&text.id)).cloned().collect()
+        };
+        let mut texts: Vec<Document> = among(&self.texts, &all.texts);
+        texts.sort_by_cached_key(|text| (name_key(&text.name), text.id));
+        let unreadable = among(&self.tables.unreadable, &all.unreadable);
+        Ok((Chosen { texts, rows: all.rows, unreadable, warnings: all.warnings }, all.tables))
+    }
+
+    /// Fails if the texts, rows or tables that have this name come from several sources. Copies and earlier versions are no such sources.
+    fn check_one_source(&self, name: &str, named: &[&Document]) -> ServiceResult<()> {
+        if named.len() < 2 {
+            return Ok(());
+        }
+
+        let list = &self.tables.rows;
+        let mut rows = vec![false; list.len()];
+        let mut texts = Vec::new();
+        let mut ids = Vec::new();
+        for &text in named {
+            match list.find(text.id) {
+                Some(slot) => rows[slot as usize] = true,
+                None if self.text(text.id).is_some() => texts.push(text),
+                None => ids.push(text.id),
+            }
+        }
+        keep_each_once(&mut texts, &mut rows, self, &BTreeSet::new());
+        ids.extend(texts.iter().map(|text| text.id));
+        ids.extend((0..).zip(rows).filter(|(_, is_named)| *is_named).map(|(slot, _)| list.id(slot)));
+        if ids.len() < 2 {
+            return Ok(());
+        }
+
+        let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
+        let message = format!(
+            "{} are called \"{name}\": {}",
+            counted(ids.len() as u64, "different text"),
+            some_of(ids.iter().map(String::as_str))
+        );
+        Err(request_error(
+            ErrorCode::BadRequest,
+            message,
+            "give the id of each text that you mean, or a condition on its fields",
+        ))
+    }
 }
 
 fn all_rows(tables: &Tables) -> Vec<bool> {
@@ -225,6 +312,8 @@ fn copies_of_rows(texts: &[&Document], catalogue: &Catalogue) -> Vec<(DocumentId
 struct Choice {
     texts: BTreeSet<DocumentId>,
     rows: Vec<bool>,
+    /// The tables that were named themselves, and not only by their rows.
+    tables: BTreeSet<DocumentId>,
     /// The texts and rows that were named by their id, and so count even if they are copies.
     by_id: BTreeSet<DocumentId>,
     unreadable: BTreeSet<DocumentId>,
@@ -247,7 +336,7 @@ impl Choice {
     fn of(
         catalogue: &Catalogue,
         which: &str,
-        stored: Stored,
+        (stored, purpose): (Stored, Purpose),
         checkpoint: Checkpoint<'_>,
     ) -> ServiceResult<Choice> {
         let Catalogue { texts: all, tables, .. } = catalogue;
@@ -275,6 +364,9 @@ impl Choice {
                     named = table_names.by_end(&term.name)?;
                 }
             }
+            if purpose == Purpose::Change {
+                catalogue.check_one_source(&term.name, &named)?;
+            }
             named.iter().for_each(|text| _ = choice.add(catalogue, text.id));
             if id.is_some() || !named.is_empty() {
                 continue;
@@ -282,11 +374,13 @@ impl Choice {
 
             let mut rows = all_rows(tables);
             if term.is_all() {
+                choice.tables.extend(tables.stored.iter().map(|table| table.text.id));
                 named =
                     all.iter().filter(|text| stored != Stored::Once || text.word_list().is_none()).collect();
             } else {
                 let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
-                named = matching(catalogue, &conditions, &mut rows, &mut choice.warnings, checkpoint)?;
+                named =
+                    matching(catalogue, (conditions, purpose), &mut rows, &mut choice.warnings, checkpoint)?;
                 if stored == Stored::Once {
                     keep_permanent(&mut named, &mut rows, tables);
                 }
@@ -320,6 +414,7 @@ impl Choice {
         } else if let Some(slot) = tables.rows.find(id) {
             self.rows[slot as usize] = true;
         } else if let Some(table) = tables.position(id) {
+            self.tables.insert(id);
             for slot in tables.rows.slots_of_table(table) {
                 self.rows[slot] = tables.rows.standings()[slot] != Standing::Gone;
             }
@@ -335,7 +430,7 @@ impl Choice {
 /// The texts that meet all conditions. The `rows` that do not are unselected.
 fn matching<'a>(
     catalogue: &'a Catalogue,
-    conditions: &[Condition],
+    (conditions, purpose): (Vec<Condition>, Purpose),
     rows: &mut [bool],
     warnings: &mut Vec<String>,
     checkpoint: Checkpoint<'_>,
@@ -348,11 +443,14 @@ fn matching<'a>(
     let all = RoomFields { texts: &of_texts, rows: Some(&catalogue.tables.rows) };
     let mut matching: Vec<&Document> = catalogue.texts.iter().collect();
     let replaced = LazyCell::new(|| catalogue.sources().replaced());
-    for condition in conditions {
+    for mut condition in conditions {
         checkpoint()?;
+        if purpose == Purpose::Change {
+            condition = condition.for_change(all).map_err(|error| CorpusError::from(error).0)?;
+        }
 
         // A field that no text has is probably misspelt.
-        let name = all.field_of(condition);
+        let name = all.field_of(&condition);
         if !all.has(name) {
             return Err(no_field(
                 &catalogue.fields,
@@ -375,7 +473,7 @@ fn matching<'a>(
                 .get(at)
                 .is_some_and(|text| !replaced.contains_key(&text.id) && text.word_list().is_none())
         };
-        let met = all.test(condition, (&own, &counts), tested, warnings);
+        let met = all.test(&condition, (&own, &counts), tested, warnings);
         let mut met = met.map_err(|error| CorpusError::from(error).0)?.into_iter();
         matching.retain(|_| met.next() == Some(true));
         for (table, _) in met.enumerate().filter(|(_, is_met)| !is_met) {

@@ -7,6 +7,7 @@ mod catalogue;
 pub mod chosen;
 mod cluster;
 mod corpus;
+pub mod deletion;
 mod languages;
 pub mod names;
 mod results;

@@ -10,7 +10,7 @@ mod loading;
 mod trash;
 mod writing;
 
-pub use changes::{describe_rows, make_current, needs_tidying, tidy};
+pub use changes::{delete_rows, describe_rows, make_current, needs_tidying, tidy};
 pub use import::{Import, Imported, NewTable, Replacing, has_single_rows};
 pub use loading::{ColumnCache, Listing};
 pub use trash::{change_trash, trashed_rows};
@@ -27,6 +27,9 @@ use node::state_machine::{BlockRef, Document};
 use questions::row_groups::{RowList, Rows, Slot, Standing};
 use rows::{Malformed, Retired, Texts};
 use std::sync::Arc;
+
+/// A change to more rows of a table goes straight into its blocks. Fewer are edits in the replicated state, which need no disk space.
+pub const EDITED_ROWS_MAX: usize = 200;
 
 #[derive(Debug, Default)]
 pub struct Tables {

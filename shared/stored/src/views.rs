@@ -1,6 +1,6 @@
 //! Texts and rows as the API lists them.
 
-use crate::chosen::Stored;
+use crate::chosen::{Chosen, Stored};
 use crate::{Catalogue, ServiceResult, request_error};
 use api::{DocumentList, DocumentView};
 use base::ids::DocumentId;
@@ -80,9 +80,17 @@ impl Catalogue {
         row.or_else(|| Some(self.table_view(self.tables.position(id)?)))
     }
 
-    /// Tables that stand for their rows come first.
     pub fn list(&self, which: &str, stored: Stored, extent: Extent) -> ServiceResult<DocumentList> {
-        let mut chosen = self.choose(which, stored)?;
+        self.list_chosen(self.choose(which, stored)?, stored, extent)
+    }
+
+    /// Tables that stand for their rows come first.
+    pub fn list_chosen(
+        &self,
+        mut chosen: Chosen,
+        stored: Stored,
+        extent: Extent,
+    ) -> ServiceResult<DocumentList> {
         let is_paged = extent.offset.is_some() || extent.limit.is_some();
 
         let mut tables: Vec<DocumentView> =

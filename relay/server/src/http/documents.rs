@@ -98,6 +98,10 @@ pub struct ListParameters {
     /// How to list duplicates. `false`: one of each, as questions use them. `true`: all copies, even those whose name
     /// or fields do not match. By default, exactly the texts that `documents` selects
     copies: Option<bool>,
+    /// Read `documents` as a deletion does: refuse it if it is unclear, and match values as they are written
+    #[param(default = false)]
+    #[serde(default)]
+    strict: bool,
     /// Let a table stand for its rows if all of them are selected. It does so in any case if there are more than 100,000 texts
     #[param(default = false)]
     #[serde(default)]
@@ -124,12 +128,17 @@ pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> A
         Some(false) => Stored::Once,
         Some(true) => Stored::WithCopies,
     };
-    let ListParameters { documents, tables, offset, limit, .. } = parameters;
+    let ListParameters { documents, strict, tables, offset, limit, .. } = parameters;
     let catalogue = access.node.catalogue_for(access.may_read()).await?;
     let cluster = access.node.cluster().await?;
 
     long_work::run(|| {
-        let mut list = catalogue.list(&documents, stored, Extent { tables, offset, limit })?;
+        let chosen = if strict {
+            catalogue.choose_to_change(&[documents], stored).map(|(chosen, _)| chosen)
+        } else {
+            catalogue.choose(&documents, stored)
+        };
+        let mut list = catalogue.list_chosen(chosen?, stored, Extent { tables, offset, limit })?;
         for text in list.documents.iter_mut().filter(|_| !cluster.incomplete.is_empty()) {
             text.incomplete = missing_chunks(&cluster, text.id);
         }
@@ -396,7 +405,7 @@ pub struct RemoveParameters {
 
 /// Delete a text
 ///
-/// The results of the jobs that counted it are deleted too, unless `keep_results` is set.
+/// Its earlier versions go too, also from the trash. So do the results of the jobs that counted it, unless `keep_results` is set.
 #[utoipa::path(
     delete, path = "/documents/{document}", tag = "texts", operation_id = "delete_document",
     params(("document" = DocumentId, Path, description = "The text's id"), RemoveParameters),
@@ -410,12 +419,8 @@ pub async fn remove(
     Id(document): Id<DocumentId>,
     Query(parameters): Query<RemoveParameters>,
 ) -> ApiResult<StatusCode> {
-    // The node cannot tell whether a table still has a row.
-    access.check_own(access.node.text_to_delete(document).await?.by.as_ref())?;
-    match parameters.keep_results {
-        true => access.node.delete_document_only(document).await?,
-        false => access.node.delete_document(document).await?,
-    }
+    let may_delete = |text: &Document| access.check_own(text.by.as_ref());
+    access.node.delete_by_id(document, parameters.keep_results, may_delete).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -13,6 +13,7 @@ mod cluster;
 mod compare;
 mod count;
 pub(crate) mod cross_origin;
+mod deletions;
 mod description;
 mod docs;
 mod documents;
@@ -145,6 +146,7 @@ fn described(state: &AppState) -> Described {
         .of_room_with_lists(View, routes!(tables::rows))
         .of_room(Contribute, routes!(documents::add))
         .of_room_with_lists(Contribute, routes!(documents::describe))
+        .of_room_with_lists(Contribute, routes!(deletions::delete))
         .of_room_with_lists(Contribute, routes!(versions::make_current))
         .of_room_with_lists(Manage, routes!(trash::list, trash::change, trash::empty))
         .of_room_with_lists(Manage, routes!(project::show, project::change))

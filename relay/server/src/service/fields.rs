@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use stored::Catalogue;
 use stored::chosen::{AllFields, refusal, unknown};
 use stored::names::Names;
-use stored::tables::describe_rows;
+use stored::tables::{EDITED_ROWS_MAX, describe_rows};
 
 impl NodeHandle {
     /// Sets fields of the texts with these names or ids. An empty value removes a field. Returns the number of texts.
@@ -89,9 +89,6 @@ impl NodeHandle {
 
 /// The target size of one command, well below the limit.
 const BATCH_BYTES: usize = 128 << 10;
-
-/// The fields of more rows of a table go straight into its blocks, instead of through the replicated state.
-const EDITED_ROWS_MAX: usize = 200;
 
 /// The node cannot check this for a row, since it does not know its cells.
 fn check_room(mut known: TextFields, changes: &TextFields) -> ServiceResult<()> {

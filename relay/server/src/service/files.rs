@@ -197,7 +197,7 @@ impl NodeHandle {
             let added = taken.texts.iter().filter(|text| !text.is_unchanged).map(|text| text.document.id);
             let added = added.chain(taken.tables.iter().map(|(_, table)| table.table));
             // Best effort: any leftovers appear in the document list.
-            let _stay = self.delete_all(added.collect()).await;
+            let _stay = self.delete_each(added.collect(), false).await;
         }
         stored.map(|()| taken)
     }

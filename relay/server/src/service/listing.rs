@@ -120,11 +120,6 @@ impl NodeHandle {
         Ok(if may_read { catalogue } else { long_work::run(|| catalogue.for_viewers()) })
     }
 
-    /// The one that was read last, however old it is.
-    pub(super) fn last_catalogue(&self) -> Option<Arc<Catalogue>> {
-        self.catalogue_cache.catalogue.lock().clone()
-    }
-
     pub(super) fn columns(&self) -> Arc<ColumnCache> {
         self.catalogue_cache.touch();
         self.catalogue_cache.columns.clone()

@@ -5,6 +5,7 @@
 mod archive;
 mod attempts;
 mod corpus;
+mod deletion;
 mod edits;
 mod fields;
 mod files;

@@ -3,9 +3,7 @@
 use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId, NodeId};
-use base::limits;
 use bytes::Bytes;
-use futures_util::{StreamExt as _, stream};
 use node::api::{ClusterView, ErrorCode, MemberAnswer, Reply, Request};
 use node::state_machine::{Action, BlockRef, Document, Job, JobKind, JobOptions, JobState, MemberPolicy};
 use raft::Index;
@@ -63,15 +61,6 @@ impl NodeHandle {
         }
     }
 
-    /// The same, but a row may just have been deleted. Each deletion outdates the catalogue, and a series should not read it each time.
-    pub(crate) async fn text_to_delete(&self, id: DocumentId) -> ServiceResult<Document> {
-        let known = self.last_catalogue().and_then(|it| Some(it.tables.document(it.tables.rows.find(id)?)));
-        match known {
-            Some(row) => Ok(row),
-            None => self.any_text(id).await,
-        }
-    }
-
     pub async fn rename_document(&self, document: DocumentId, name: &str) -> ServiceResult<()> {
         self.request(Request::RenameDocument { document, name: name.to_owned() }).await.map(drop)
     }
@@ -84,13 +73,6 @@ impl NodeHandle {
     /// Deletes a text, and keeps its results.
     pub async fn delete_document_only(&self, document: DocumentId) -> ServiceResult<()> {
         self.delete(document, Request::DeleteDocumentOnly { document }).await
-    }
-
-    pub(super) async fn delete_all(&self, documents: Vec<DocumentId>) -> ServiceResult<()> {
-        let deletions = stream::iter(documents).map(|document| self.delete_document(document));
-        let outcomes: Vec<ServiceResult<()>> =
-            deletions.buffer_unordered(limits::SMALL_TEXTS_MAX).collect().await;
-        outcomes.into_iter().collect()
     }
 
     /// Cancels the counts of the text that questions have started, since no client asked for them. Any other running job is a conflict.

@@ -175,8 +175,8 @@ impl NodeHandle {
 
         let (marked, others): (Vec<_>, Vec<_>) =
             leftovers.into_iter().partition(|id| last.remove(id).is_some());
-        self.delete_all(others).await?;
-        self.delete_all(marked).await?;
+        self.delete_each(others, false).await?;
+        self.delete_each(marked, false).await?;
         self.set_fields(last).await
     }
 
@@ -240,7 +240,7 @@ impl NodeHandle {
             text.is_unchanged = true;
         }
         self.set_fields(fields).await?;
-        self.delete_all(repeated).await
+        self.delete_each(repeated, false).await
     }
 
     /// Only the rows of this file take part. Those that it no longer has are left for [`Edit::FinishFile`].

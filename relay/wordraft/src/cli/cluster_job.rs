@@ -66,7 +66,8 @@ struct Cleanup {
     job: Mutex<Option<JobId>>,
     /// The job, once it has finished. Its result can outlive the texts.
     result: Mutex<Option<JobId>>,
-    documents: Mutex<Vec<DocumentId>>,
+    /// The texts of each file.
+    documents: Mutex<Vec<Vec<DocumentId>>>,
 }
 
 impl Cleanup {
@@ -76,28 +77,30 @@ impl Cleanup {
         let running = *self.job.lock();
         let mut paths = Vec::from_iter(running.map(|job| format!("jobs/{job}")));
         paths.extend(running.or(*self.result.lock()).map(|job| format!("jobs/{job}?forget=true")));
-        paths.extend(self.documents.lock().iter().map(|document| format!("documents/{document}")));
 
-        let mut outcome = Ok(());
+        let mut outcomes = Vec::new();
         for path in paths {
-            if let Err(error) = client.delete(&path).await
-                && !error.is(code::NOT_FOUND)
-            {
-                let message = format!("the texts or the result could not be deleted: {}", error.message);
-                let hint = "delete what is left with `wordraft documents rm` and `wordraft jobs rm`";
-                outcome = Err(Failure::from(api::Error { message, ..error }).hint(hint));
-            }
+            outcomes.push(client.delete(&path).await);
         }
-        outcome
+        let files = self.documents.lock().clone();
+        for texts in files {
+            outcomes.push(documents::delete(client, &texts, false).await);
+        }
+
+        let mut errors = outcomes.into_iter().filter_map(Result::err);
+        let Some(error) = errors.find(|error| !error.is(code::NOT_FOUND)) else { return Ok(()) };
+        let message = format!("the texts or the result could not be deleted: {}", error.message);
+        let hint = "delete what is left with `wordraft documents rm` and `wordraft jobs rm`";
+        Err(Failure::from(api::Error { message, ..error }).hint(hint))
     }
 
     /// Deletes the temporary texts. If that fails, they expire after a day.
     async fn forget(&self, client: &Client) {
-        let documents = self.documents.lock().clone();
+        let files = self.documents.lock().clone();
         let has_result = self.result.lock().is_some();
-        for document in documents {
-            if let Err(failure) = documents::delete(client, document, has_result).await {
-                tracing::warn!(%document, "the text could not be deleted: {failure}");
+        for texts in files {
+            if let Err(failure) = documents::delete(client, &texts, has_result).await {
+                tracing::warn!(document = %texts[0], "the text could not be deleted: {failure}");
             }
         }
     }
@@ -250,11 +253,10 @@ async fn upload_files(
     let names = local::document_names(&inputs);
     let send = async |_: &local::Input, file: api::client::Upload<'_>| client.upload(file).await;
     let refused = upload::all(send, &inputs, names, &arguments.reading, arguments.keep, |added| {
-        for text in added.into_documents() {
-            documents.push(text.document.id);
-            if !arguments.keep {
-                cleanup.documents.lock().push(text.document.id);
-            }
+        let texts: Vec<DocumentId> = added.into_documents().iter().map(|text| text.document.id).collect();
+        documents.extend(&texts);
+        if !arguments.keep {
+            cleanup.documents.lock().push(texts);
         }
         Ok(())
     })

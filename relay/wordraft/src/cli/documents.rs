@@ -11,16 +11,13 @@ use super::text_table::{self, left, right};
 use super::{Global, fields, input, time, upload, versions};
 use api::client::{Method, Request, Upload};
 use api::{
-    AddedDocument, AddedFile, DescribedText, DocumentList, DocumentView, MissingChunks, OtherVersions,
-    Renaming, Replace,
+    AddedDocument, AddedFile, Deleted, Deletion, DescribedText, DocumentList, DocumentView, MissingChunks,
+    OtherVersions, Renaming, Replace,
 };
 use base::ids::DocumentId;
-use futures_util::{StreamExt as _, TryStreamExt as _};
 use local::Input;
-use questions::selection::{RoomFields, Selection};
-use rows::rows_of;
 use server::service::{some_of, sort_key};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// List, add, read, rename and delete stored texts
@@ -87,10 +84,10 @@ enum Command {
     },
     /// Delete texts with their earlier versions, and the results of their counts
     ///
-    /// The versions that a project has moved to the trash stay there. `wordraft trash rm` erases them.
+    /// Here, = matches a value as it is written, and a name must belong to one text.
     #[command(aliases = ["remove", "delete"])]
     Rm {
-        /// Ids, names, or conditions such as 'group=novels'. An empty selection means all texts
+        /// Ids, names, or conditions such as 'group=novels'. '*' means all texts
         #[arg(required = true, value_name = "TEXTS")]
         which: Vec<String>,
         /// Keep the results of their counts, which still show their words
@@ -154,8 +151,8 @@ impl Storing {
     }
 }
 
-/// Concurrent requests. Each mostly waits for disks.
-const REMOVED_AT_ONCE: usize = 16;
+/// This many ids fit into a request.
+const DELETED_AT_ONCE: usize = 50_000;
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let client = client::of(&global.relay)?;
@@ -171,7 +168,9 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         }
         Command::Get { which, labels } => get(&client, &which, labels, output).await,
         Command::Rename { which, name } => rename(&client, &which, name, output).await,
-        Command::Rm { which, keep_results } => remove(&client, &which, keep_results, output).await,
+        Command::Rm { which, keep_results } => {
+            remove(&client, &Deletion { documents: which, keep_results }, output).await
+        }
     }
 }
 
@@ -315,9 +314,14 @@ async fn describe(client: &Client, which: &str, fields: &Fields, output: &mut Ou
     }
     fields::check(&fields.all())?;
 
-    let texts = chosen(client, which, Some(true)).await?.into_iter();
-    let texts =
-        texts.map(|text| DescribedText { text: text.id.to_string(), fields: fields.with_path(&text.name) });
+    let query = [("documents", which), ("copies", "true"), ("strict", "true")];
+    let DocumentList { documents, warnings, .. } =
+        client.fetch(Request::get("documents").query(&query)).await?;
+    print_warnings(&warnings);
+
+    let texts = documents
+        .into_iter()
+        .map(|text| DescribedText { text: text.id.to_string(), fields: fields.with_path(&text.name) });
     let texts = texts.filter(|text| !text.fields.is_empty());
     let described = client.describe(&texts.collect::<Vec<_>>()).await?;
     match output.is_json() {
@@ -367,77 +371,27 @@ async fn get(client: &Client, which: &str, has_labels: bool, output: &mut Output
     client::copy(client.send(request).await?, output).await
 }
 
-/// Deletes a text, and the results of its counts unless they are to be kept.
-pub async fn delete(client: &Client, document: DocumentId, keep_results: bool) -> Result<(), api::Error> {
-    let query = if keep_results { "?keep_results=true" } else { "" };
-    client.delete(&format!("documents/{document}{query}")).await
-}
+/// Deletes the texts of one file, and the results of their counts unless they are to be kept.
+pub async fn delete(client: &Client, texts: &[DocumentId], keep_results: bool) -> Result<(), api::Error> {
+    // The route for one text does not list the room, which is slow in a large one.
+    if let [text] = texts {
+        let query = if keep_results { "?keep_results=true" } else { "" };
+        return client.delete(&format!("documents/{text}{query}")).await;
+    }
 
-async fn delete_all(
-    client: &Client,
-    documents: impl IntoIterator<Item = &DocumentId>,
-    keep_results: bool,
-) -> Result<(), api::Error> {
-    let removals = documents.into_iter().map(|document| delete(client, *document, keep_results));
-    futures_util::stream::iter(removals).buffer_unordered(REMOVED_AT_ONCE).try_collect().await
-}
-
-/// No guess widens a deletion. Once the text with `genre=Action|Comedy` is gone, the same selection must not delete those of both genres.
-fn check_guesses(selections: &[String], all: &[DocumentView]) -> Result<(), Failure> {
-    let fields: Vec<_> = all.iter().map(|text| &text.fields).collect();
-    for which in selections {
-        if let Some(hint) =
-            Selection::from(which.as_str()).widening_guess(RoomFields { texts: &fields, rows: None })
-        {
-            return Err(Failure::conflict(format!("no text has exactly {}", printable(which))).hint(hint));
-        }
+    for some in texts.chunks(DELETED_AT_ONCE) {
+        let deletion = Deletion { documents: some.iter().map(ToString::to_string).collect(), keep_results };
+        client.send(Request::new(Method::POST, "deletions").json(&deletion)).await?;
     }
     Ok(())
 }
 
-async fn remove(
-    client: &Client,
-    which: &[String],
-    keep_results: bool,
-    output: &mut Output,
-) -> Result<(), Failure> {
-    let mut documents = Vec::<DocumentId>::new();
-    let mut seen = BTreeSet::new();
-    for which in which {
-        let found = match which.parse() {
-            Ok(document) => vec![document],
-            Err(_) => {
-                let found = listed(client, which, None).await?;
-                print_warnings(&found.warnings);
-                found.documents.into_iter().map(|text| text.id).collect()
-            }
-        };
-        documents.extend(found.into_iter().filter(|id| seen.insert(*id)));
-    }
-
-    // Earlier versions would count again. They go first, in case the command is interrupted.
-    let all = chosen(client, "", None).await?;
-    check_guesses(which, &all)?;
-    let earlier = all
-        .iter()
-        .filter(|text| text.replaced_by.is_some_and(|id| seen.contains(&id)) && !seen.contains(&text.id));
-    documents.splice(..0, earlier.map(|text| text.id));
-
-    // One request deletes a table of which nothing is to stay.
-    let tables = client.fetch::<DocumentList>(Request::get("documents?tables=true")).await?;
-    let doomed: BTreeSet<DocumentId> = documents.iter().copied().collect();
-    let mut whole: Vec<DocumentId> =
-        tables.documents.iter().filter(|text| text.rows.is_some()).map(|table| table.id).collect();
-    whole.retain(|table| {
-        let mut rows = all.iter().filter(|text| rows_of(*table).contains(&text.id)).peekable();
-        rows.peek().is_some() && rows.all(|row| doomed.contains(&row.id))
-    });
-    let others = documents.iter().filter(|id| !whole.iter().any(|table| rows_of(*table).contains(id)));
-    delete_all(client, others.chain(&whole), keep_results).await?;
-
-    let rows = all.iter().filter(|text| doomed.contains(&text.id)).filter_map(|table| table.rows);
-    match (output.is_json(), rows.fold(documents.len() as u64, |all, rows| all + rows - 1)) {
-        (true, _) => output.json(&serde_json::json!({"removed": documents})),
+async fn remove(client: &Client, deletion: &Deletion, output: &mut Output) -> Result<(), Failure> {
+    let Deleted { removed, texts, warnings } =
+        client.fetch(Request::new(Method::POST, "deletions").json(deletion)).await?;
+    print_warnings(&warnings);
+    match (output.is_json(), texts) {
+        (true, _) => output.json(&serde_json::json!({"removed": removed})),
         (false, 1) => output.line("1 text is deleted"),
         (false, number) => output.line(format_args!("{number} texts are deleted")),
     }

@@ -107,10 +107,78 @@ async fn a_repeated_deletion_of_a_value_with_a_bar_deletes_no_other() {
 }
 
 #[tokio::test]
-async fn an_empty_selection_stands_for_all_texts_as_in_earlier_releases() {
+async fn an_unclear_selection_changes_nothing() {
     let room = Room::start().await;
-    let id = room.add("essay.txt", "fog", &[]).await;
-    assert_eq!(room.run(&["documents", "rm", ""]).await.json()["removed"], json!([id]));
+    room.add("notes.txt", "herring", &["--field=code=7"]).await;
+    room.add("other.txt", "vineyard", &["--name=notes.txt", "--field=code=8"]).await;
+    let before = room.run(&["documents", "ls"]).await.json();
+
+    for (which, reason) in [
+        (" ", "is blank"),
+        ("code>", "lacks a value"),
+        ("notes.txt", "2 different texts"),
+        ("code=007", "as it is written"),
+    ] {
+        for command in
+            [&["documents", "rm", "code=8", which][..], &["documents", "describe", which, "--field=code="]]
+        {
+            let refused = room.run(command).await;
+            assert!(
+                refused.code != Some(0) && refused.stderr.contains(reason),
+                "{command:?}: {}",
+                refused.stderr
+            );
+        }
+    }
+    assert_eq!(room.run(&["documents", "ls"]).await.json(), before);
+}
+
+#[tokio::test]
+async fn a_deleted_text_or_row_takes_its_earlier_versions_with_it_over_http() {
+    let room = Room::start().await;
+    let mut current = Vec::new();
+    for word in ["Realname", "Somebody"] {
+        let letter = room.add("letter.txt", word, &["--replace"]).await;
+        let table = format!("id,text\nP1,{word}\nP2,stays\n");
+        current =
+            vec![letter, room.add("survey.csv", &table, &["--column=text", "--rows", "--replace"]).await];
+    }
+
+    for id in current {
+        room.relay.room().delete(&format!("documents/{id}")).await.unwrap().ok();
+    }
+    let left = room.run(&["documents", "ls"]).await.json();
+    assert_eq!(
+        (left["documents"].as_array().map(Vec::len), &left["documents"][0]["name"]),
+        (Some(1), &json!("P2"))
+    );
+}
+
+#[tokio::test]
+async fn many_rows_are_deleted_with_their_earlier_versions() {
+    let room = Room::start().await;
+    for consent in ["given", "withdrawn"] {
+        let row = |row: u32| {
+            format!("R{row},{},word{row}\n", if row.is_multiple_of(2) { consent } else { "given" })
+        };
+        let table = format!("id,consent,text\n{}", (0..600).map(row).collect::<String>());
+        room.add("survey.csv", &table, &["--column=text", "--rows", "--replace"]).await;
+    }
+
+    let removed = room.run(&["documents", "rm", "consent=withdrawn"]).await.json();
+    assert_eq!(removed["removed"].as_array().map(Vec::len), Some(600));
+    assert_eq!(room.run(&["documents", "ls"]).await.json()["documents"].as_array().map(Vec::len), Some(300));
+    assert_eq!(room.run(&["words"]).await.json()["total"], 300);
+}
+
+#[tokio::test]
+async fn a_table_from_the_same_file_is_replaced_whole() {
+    let room = Room::start().await;
+    for rows in [20, 8] {
+        let table: String = (0..rows).map(|row| format!("word{row}\n")).collect();
+        room.add("survey.csv", &format!("text\n{table}"), &["--column=text", "--rows", "--replace"]).await;
+    }
+    assert_eq!(room.run(&["words"]).await.json()["total"], 8);
 }
 
 #[tokio::test]

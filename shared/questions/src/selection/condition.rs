@@ -3,10 +3,9 @@
 use super::RoomFields;
 use super::comparison::{Comparison, Relation, Truth, Value};
 use super::quoted::{Quoted, SIGNS, split};
-use crate::Error;
 use crate::fields::{FieldName, normalised, value_of};
+use crate::{Error, ErrorKind};
 use std::collections::BTreeMap;
-use texts::{Codes, is_code};
 
 pub(super) type Fields = BTreeMap<String, String>;
 
@@ -27,6 +26,8 @@ pub struct Condition {
     value: String,
     /// The name and the values without their quotes, if all have them.
     unquoted: Option<(String, Vec<String>)>,
+    /// Whether `=` tells spellings apart, such as `007` and `7`.
+    is_literal: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -76,6 +77,7 @@ impl Condition {
             operator,
             value: normalised(&rest[operator.sign.len()..]),
             unquoted: Quoted::read(text).filter(fits).map(|quoted| (quoted.name, quoted.values)),
+            is_literal: false,
         })
     }
 
@@ -120,7 +122,11 @@ impl Condition {
             }
         }
 
-        warnings.append(&mut comparison.warnings);
+        if self.is_literal {
+            warnings.extend(self.keep_as_written(values, &mut truths, all));
+        } else {
+            warnings.append(&mut comparison.warnings);
+        }
         let has_quotes = self.value.starts_with('"') && self.unquoted_in(all).is_none();
         if has_quotes && (self.operator.relation != Relation::Equal || !truths.contains(&Some(true))) {
             warnings.push(quoting_hint(field.name));
@@ -149,32 +155,46 @@ impl Condition {
         !all.has_value(self.field_in(all).name, &|value| normalised(value).to_lowercase() == whole)
     }
 
-    /// If it takes other texts only because those that it names are gone, says what to write instead.
-    pub(crate) fn widening_guess(&self, all: RoomFields<'_>) -> Option<String> {
-        let field = self.field_in(all);
-        let name = field.name;
-        if self.operator.sign != "=" {
-            return None;
+    /// The condition for a deletion or for new fields, which no guess may widen.
+    ///
+    /// `=` then matches values as they are written, unless the field's type is stated. Once the participant `007` is deleted, the same
+    /// command must not delete the participant `7`.
+    pub fn for_change(self, all: RoomFields<'_>) -> Result<Condition, Error> {
+        let FieldName { name, stated, order, period } = self.field_in(all);
+        if self.bounds(all).iter().any(String::is_empty) {
+            let message = format!("the condition {name}{}{} lacks a value", self.operator.sign, self.value);
+            return Err(ErrorKind::Invalid.error(message, "write it after the sign"));
         }
 
-        if self.has_alternatives(all) && all.has_value(name, &|value| value.contains(OR)) {
-            let hint = "other values of this field have a bar too. To delete texts with several values, give a selection for each";
-            return Some(hint.to_owned());
+        let is_equality = self.operator.sign == "=";
+        if is_equality && self.has_alternatives(all) && all.has_value(name, &|value| value.contains(OR)) {
+            let hint = "other values of this field have a bar too. For texts with several values, give a selection for each";
+            return Err(ErrorKind::Invalid.error(format!("no text has exactly {name}={}", self.value), hint));
         }
 
-        // Without the last 2.10, a field of versions looks like one of numbers, in which that is 2.1.
-        let makes_codes = |bound: &String| {
-            let mut tally = all.tally(name);
-            let is_open = tally.codes(name) == Codes::Open;
-            tally.add(bound, 1);
-            is_open && tally.codes(name) == Codes::Likely(bound)
-        };
-        let mut bounds =
-            self.bounds(all).into_iter().filter(|bound| is_code(bound) && field.stated.is_none());
-        let version = bounds.find(makes_codes)?;
-        Some(format!(
-            "{version} may be a version. If it is a decimal number, write {name}:number instead of {name}"
-        ))
+        let is_literal = is_equality && stated.is_none() && order.is_none() && period.is_none();
+        Ok(Condition { is_literal, ..self })
+    }
+
+    /// Unselects the values that are spelt otherwise than any bound. Returns the warning that names one.
+    fn keep_as_written(
+        &self,
+        values: &[Value<'_>],
+        truths: &mut [Truth],
+        all: RoomFields<'_>,
+    ) -> Option<String> {
+        let bounds = self.bounds(all);
+        let mut other = None;
+        for ((value, _), truth) in values.iter().zip(truths) {
+            let is_written = value.is_some_and(|value| bounds.contains(&normalised(value)));
+            if *truth == Some(true) && !is_written {
+                other = other.or(*value);
+            }
+            *truth = Some(is_written);
+        }
+
+        let name = self.field_in(all).name;
+        Some(format!("a change takes {name} as it is written, so “{}” is left out", other?))
     }
 }
 
@@ -242,24 +262,45 @@ mod tests {
         assert_eq!(Condition::read("tags=A|b").unwrap().test(&texts, &texts).unwrap(), [true, false]);
     }
 
+    /// The texts that a change would reach, and its warning.
+    fn changed(condition: &str, values: &str) -> Result<(String, Option<String>), String> {
+        let texts = texts_with(values, ';');
+        let texts: Vec<&Fields> = texts.iter().collect();
+        let all = RoomFields { texts: &texts, rows: None };
+        let condition = Condition::read(condition).unwrap().for_change(all).map_err(|error| error.message)?;
+
+        let mut warnings = Vec::new();
+        let met = all.test(&condition, (&texts, &|_| true), &mut [], &mut warnings).unwrap();
+        Ok((met.into_iter().map(|is_met| if is_met { 'x' } else { '-' }).collect(), warnings.pop()))
+    }
+
     #[test]
-    fn a_deletion_is_not_widened_by_a_guess() {
-        let is_refused = |condition: &str, values: &str| {
-            let texts = texts_with(values, ';');
-            let all = RoomFields { texts: &texts.iter().collect::<Vec<_>>(), rows: None };
-            Condition::read(condition).unwrap().widening_guess(all).is_some()
-        };
-        assert!(is_refused("date=a|c", "a|b;a") && is_refused("date=2.10", "2.1;2.9"));
-        for (condition, values) in [
-            ("date=a|b", "a|b;a"),
-            ("date=a|c", "a"),
-            (r#""date"="a"|"c""#, "a|b;a"),
-            ("date=2.10", "2.1;2.10"),
-            ("date=2.50", "2.5;3.75"),
-            ("date:number=2.10", "2.1;2.9"),
+    fn a_change_takes_values_as_they_are_written_unless_their_type_is_stated() {
+        for (condition, values, expected, left_out) in [
+            ("date=007", "007;7", "x-", Some("“7”")),
+            ("date=2.10", "2.1;2.9", "--", Some("“2.1”")),
+            ("date=no", "No;no", "-x", Some("“No”")),
+            ("date=2024", "2024-01-01;2023-01-01", "--", Some("“2024-01-01”")),
+            ("date:year=2024", "2024-01-01;2023-01-01", "x-", None),
+            ("date:number=7", "007;8", "x-", None),
+            ("date=a|b", "a|b;a", "x-", None),
+            ("date=a|c", "a;b;c", "x-x", None),
+            (r#""date"="a"|"c""#, "a|b;a", "-x", None),
+            ("date!=no", "No;yes", "-x", None),
         ] {
-            assert!(!is_refused(condition, values), "{condition} among {values}");
+            let (met, warning) = changed(condition, values).unwrap();
+            assert_eq!(met, expected, "{condition}");
+            assert_eq!(warning.is_some(), left_out.is_some(), "{condition}: {warning:?}");
+            assert!(warning.zip(left_out).is_none_or(|(warning, value)| warning.contains(value)));
         }
+    }
+
+    #[test]
+    fn a_change_refuses_a_missing_value_and_a_bar_that_may_be_part_of_one() {
+        for condition in ["date=", "date>", "date!= ", "date=a|", r#""date"<="""#] {
+            assert!(changed(condition, "a;b").unwrap_err().contains("lacks a value"), "{condition}");
+        }
+        assert_eq!(changed("date=a|c", "a|b;a"), Err("no text has exactly date=a|c".to_owned()));
     }
 
     #[test]

@@ -20,6 +20,8 @@ use std::collections::BTreeSet;
 pub(super) enum Effect {
     SameRows,
     OtherRows,
+    /// No result may show the words of the rows that are gone.
+    LostRows,
 }
 
 /// Commits what `change` makes of a table, and returns its result. `None` if there is no such table.
@@ -59,8 +61,8 @@ pub(super) async fn change_table<C: Cluster, T>(
             home: None,
             fields: Fields::new(),
             origin: None,
-            has_other_rows: effect == Effect::OtherRows,
-            has_lost_rows: false,
+            has_other_rows: effect != Effect::SameRows,
+            has_lost_rows: effect == Effect::LostRows,
         };
         if writer.commit(tables, draft).await?.is_some() {
             return Ok(result);
@@ -106,6 +108,22 @@ pub async fn tidy<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult
             .and(outcome);
     }
     outcome
+}
+
+/// Takes rows out of a table's blocks, in one commit.
+pub async fn delete_rows<C: Cluster>(
+    cluster: &C,
+    cache: &ColumnCache,
+    table: DocumentId,
+    rows: &[DocumentId],
+    keeps_results: bool,
+) -> ServiceResult<()> {
+    let edits: Vec<_> =
+        rows.iter().map(|row| (*row, RowEdit { is_deleted: true, ..RowEdit::default() })).collect();
+    let effect = if keeps_results { Effect::OtherRows } else { Effect::LostRows };
+    change_table(cluster, cache, (table, Rights::All, effect), |_, table| Ok(table.fold(&edits)))
+        .await
+        .map(drop)
 }
 
 /// Sets fields of many rows of a table, in its blocks. The table's own id stands for all its rows.
@@ -193,21 +211,14 @@ pub(super) async fn supersede<C: Cluster>(
     // The fields go first. If the second commit is lost, both tables count and nothing is missing.
     let inherit = |tables: &Tables, table: &mut Table| {
         tables.check_readable(old)?;
-        let inherited =
-            other(tables, old).map(|mut old| Pairing::supersede(&mut old, table, &mut Tally::default()));
-        for (row, name, value) in inherited.unwrap_or_default() {
-            if !table
-                .columns(row)
-                .typed_fields(row.position as usize)
-                .keys()
-                .any(|own| is_same_field(own, &name))
-            {
-                table.set_typed(row, &name, &value);
-            }
+        let mut tally = Tally::default();
+        if let Some(old) = other(tables, old) {
+            Pairing::inherit(table, &old, &mut tally);
         }
-        Ok(())
+        Ok(tally)
     };
-    change_table(cluster, cache, (new, rights, Effect::SameRows), inherit).await?;
+    let inherited = change_table(cluster, cache, (new, rights, Effect::SameRows), inherit).await?;
+    tally.add(inherited.unwrap_or_default());
 
     let retire = |tables: &Tables, table: &mut Table| {
         tables.check_readable(new)?;
@@ -217,13 +228,8 @@ pub(super) async fn supersede<C: Cluster>(
         }
         Ok(tally)
     };
-    let more =
-        change_table(cluster, cache, (old, rights, Effect::OtherRows), retire).await?.unwrap_or_default();
-    tally.replaced.extend(more.replaced);
-    tally.kept.extend(more.kept);
-    for (name, rows) in more.left_behind {
-        *tally.left_behind.entry(name).or_default() += rows;
-    }
+    let retired = change_table(cluster, cache, (old, rights, Effect::OtherRows), retire).await?;
+    tally.add(retired.unwrap_or_default());
     Ok(())
 }
 

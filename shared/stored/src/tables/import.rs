@@ -311,12 +311,7 @@ impl<C: Cluster> Import<C> {
         for rival in rivals.into_iter().filter(|rival| *rival != self.id) {
             supersede(&self.cluster, &self.cache, rival, self.id, self.new.rights, &mut tally).await?;
         }
-        for (name, rows) in &tally.left_behind {
-            notes.push(format!(
-                "the field \"{name}\" of {} was not passed on, because the rows could not be told apart",
-                counted(*rows as u64, "row")
-            ));
-        }
+        notes.extend(notes_on_typed_values(&tally));
         imported.notes = notes;
         imported.trashed = tally.trashed;
         imported.versions = versions_of(tally);
@@ -340,8 +335,11 @@ impl<C: Cluster> Import<C> {
         };
         let before = counted(&old);
 
-        let leaving =
-            if self.new.place().is_some() { Leaving::ToTrash(tables.now) } else { Leaving::AsVersions };
+        let leaving = match (self.new.home(), at.map(|at| &tables.stored[at].listed.place)) {
+            (Home::Project { .. }, _) => Leaving::ToTrash(tables.now),
+            (Home::File(Some(file)), Some(Place::File(own))) if file == *own => Leaving::AsVersions,
+            (Home::File(_), _) => Leaving::UnlessMost,
+        };
         let groups = columns.iter().map(|columns| (GroupRecord::default(), columns.clone())).collect();
         let Paired { mut table, rows, tally } = self.pairing.finish(old, groups, leaving);
 
@@ -386,6 +384,18 @@ impl<C: Cluster> Import<C> {
         };
         Ok((draft, imported, tally))
     }
+}
+
+fn notes_on_typed_values(tally: &Tally) -> impl Iterator<Item = String> {
+    let left_behind = tally.left_behind.iter().map(|(name, rows)| {
+        let rows = counted(*rows as u64, "row");
+        format!("the field \"{name}\" of {rows} was not passed on, because no row of the file is certain to be the same")
+    });
+    let overwritten = tally.overwritten.iter().map(|(name, rows)| {
+        let rows = counted(*rows as u64, "row");
+        format!("the typed field \"{name}\" of {rows} has given way to a new value in the file")
+    });
+    left_behind.chain(overwritten)
 }
 
 /// Each list is cut to the length that an answer can have.

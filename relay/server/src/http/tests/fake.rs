@@ -128,7 +128,7 @@ impl FakeCluster {
                 Query::Files { .. } => {
                     catalogue::Answer::Files { folder: None, files: Vec::new(), has_more: false }
                 }
-                Query::TextsOfFile(_) => catalogue::Answer::Texts(Vec::new()),
+                Query::TextsOfFile(_) | Query::OtherVersions(_) => catalogue::Answer::Texts(Vec::new()),
             })),
             Request::ListDocuments => Ok(Reply::Documents(self.documents.values().cloned().collect())),
             Request::GetDocument { document } => {

@@ -26,7 +26,7 @@ async fn refusal(server: &Server, method: &str, path: &str, shown: Option<&str>)
 const ROUTES_BY_PERMISSION: [&str; 6] = [
     "contribute: delete documents/{document}, delete jobs/{job}, get /metrics, \
      get keys/changes, get keys/events, get kv, get kv/{key}, get lab, get links, get uploads/{upload}, patch documents, patch documents/{document}, \
-     patch versions, post count, post documents, post jobs, post lab/predictions, post preview, put uploads/{upload}",
+     patch versions, post count, post deletions, post documents, post jobs, post lab/predictions, post preview, put uploads/{upload}",
     "manage: delete /api/v1/rooms/{room}, delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
      delete cluster/relays/{relay}, delete code, delete kv/{key}, delete trash, get backup, get cluster/faults, get code, get download, \
      get project, get rounds, get rounds/{round}/texts, get rounds/{round}/texts/{document}, get rounds/{round}/writers, get trash, \

@@ -1,0 +1,172 @@
+//! Passes typed values on to the rows that are proven to be the same, and counts those that find no row.
+//!
+//! A typed or cleared value holds until the file changes the cell that it overrides.
+
+use super::Tally;
+use super::proof::Proof;
+use super::version::{Marks, Version};
+use crate::columns::is_same_name;
+use crate::{Original, Retired, Row, Table, Values};
+use std::collections::BTreeSet;
+
+/// Ends the name of a typed field that may belong to an equal row.
+const UNCERTAIN: &str = " (uncertain)";
+
+/// The rows that no longer count, and that have no later version with their typed values.
+pub fn departed(table: &Table) -> Vec<Row> {
+    let has_value =
+        |heir: Row, name: &str| table.columns(heir).typed_value(heir.position as usize, name).is_some();
+    let has_heir = |row: Row| {
+        successor(table, row)
+            .is_some_and(|heir| table.typed_fields(row).keys().all(|name| has_value(heir, name)))
+    };
+    table
+        .retired()
+        .filter(|(row, how)| *how != Retired::Deleted && !has_heir(*row))
+        .map(|(row, _)| row)
+        .collect()
+}
+
+/// The next version of a row, also of one in the trash.
+fn successor(table: &Table, row: Row) -> Option<Row> {
+    match table.retirement(row)? {
+        Retired::Replaced(successor) => table.find(successor),
+        Retired::Trashed { successor, .. } => table.find(successor?),
+        Retired::Deleted => None,
+    }
+}
+
+fn is_earlier_version(table: &Table, row: Row, of: Row) -> bool {
+    // A faulty writer may have made a cycle.
+    let versions = std::iter::successors(Some(row), |row| successor(table, *row));
+    versions.take(table.last_serial as usize).any(|version| version == of)
+}
+
+/// Gives the rows of `table` their typed values. `new` is the same table before this change.
+pub fn inherit(table: &mut Table, [old, new]: [&Version<'_>; 2], proof: &Proof, tally: &mut Tally) {
+    let is_one_table = old.table.id == new.table.id;
+    let settled = Marks::with(old.table, proof.pairs.iter().map(|[old, _]| *old));
+    let mut heir = Heir { table, old: old.table, new: new.table, headers: new.headers(), tally };
+
+    // A stored row is reused for any equal line of the file, which may be another row's.
+    let mut unproven = Marks::with(new.table, new.rows.iter().copied());
+    for &[old_row, new_row] in &proof.pairs {
+        unproven.remove(new_row);
+        if is_one_table && old_row == new_row {
+            continue;
+        }
+        let values = old.table.typed_fields(old_row);
+        if is_one_table && !is_earlier_version(old.table, new_row, old_row) {
+            heir.withdraw(new_row, &values, &settled);
+        }
+        heir.pass_on([old_row, new_row], &values);
+    }
+
+    let mut reported = Marks::with(old.table, proof.pairs.iter().map(|[old, _]| *old));
+    for [old_rows, new_rows] in &proof.sets {
+        let shared = shared_values(old.table, old_rows);
+        for &row in new_rows {
+            unproven.remove(row);
+            if is_one_table {
+                heir.withdraw(row, &shared, &settled);
+            }
+            heir.pass_on([old_rows[0], row], &shared);
+        }
+        for &row in old_rows {
+            reported.add(row);
+            heir.report(row, &shared);
+        }
+    }
+
+    for &row in new.rows.iter().filter(|row| is_one_table && unproven.has(**row)) {
+        heir.withdraw(row, &Values::new(), &settled);
+    }
+    for row in reported.others(&old.rows) {
+        heir.report(row, &Values::new());
+    }
+}
+
+/// The typed values in which all these rows agree.
+fn shared_values(table: &Table, rows: &[Row]) -> Values {
+    let mut shared = table.typed_fields(rows[0]);
+    for row in &rows[1..] {
+        shared.retain(|name, value| {
+            table.columns(*row).typed_value(row.position as usize, name) == Some(value)
+        });
+    }
+    shared
+}
+
+struct Heir<'a> {
+    table: &'a mut Table,
+    old: &'a Table,
+    new: &'a Table,
+    /// The columns of the new version.
+    headers: BTreeSet<String>,
+    tally: &'a mut Tally,
+}
+
+impl Heir<'_> {
+    /// Gives a new row these `values` of an old one, unless the file has changed their cells.
+    fn pass_on(&mut self, [old_row, new_row]: [Row; 2], values: &Values) {
+        for (name, value) in values {
+            let own = self.new.columns(new_row).typed_value(new_row.position as usize, name);
+            let is_typed_in_other_table = self.old.id != self.new.id && own.is_some();
+            if is_typed_in_other_table {
+                continue;
+            }
+
+            let before = self.old.columns(old_row).original(old_row.position as usize, name);
+            let now = self.new.columns(new_row).original(new_row.position as usize, name);
+            // A column that the file has lost may come back unchanged.
+            let has_column =
+                now != Original::Empty || self.headers.iter().any(|header| is_same_name(header, name));
+            let is_changed = has_column && before != now && ![before, now].contains(&Original::Unknown);
+            if is_changed || self.is_given_anew(name) {
+                *self.tally.overwritten.entry(name.clone()).or_default() += 1;
+                continue;
+            }
+
+            let columns = self.table.groups[new_row.group as usize].columns_mut();
+            columns.set_typed(new_row.position as usize, name, value);
+            if !has_column {
+                columns.overridden.set(new_row.position as usize, name, before);
+            }
+        }
+    }
+
+    /// Whether the new table has another value of this field for all its rows.
+    fn is_given_anew(&self, name: &str) -> bool {
+        let differs = |given: &String| self.old.fields.get(given) != self.new.fields.get(given);
+        self.new.fields.keys().any(|given| is_same_name(given, name) && differs(given))
+    }
+
+    /// Clears the values of a stored row that may now be another one, apart from those that it is going to `inherit`.
+    ///
+    /// Unless they are `settled` with another row, they are kept under another name, so that a person can decide.
+    fn withdraw(&mut self, row: Row, inherit: &Values, settled: &Marks) {
+        for (name, value) in self.new.typed_fields(row) {
+            if value.is_empty() || inherit.contains_key(&name) {
+                continue;
+            }
+            if settled.has(row) {
+                self.table.set_typed(row, &name, "");
+            } else if !name.ends_with(UNCERTAIN) {
+                self.table.set_typed(row, &name, "");
+                self.table.set_typed(row, &format!("{name}{UNCERTAIN}"), &value);
+            }
+        }
+    }
+
+    /// Counts the values of an old row that has no partner, apart from those that were `passed` on in any case.
+    fn report(&mut self, row: Row, passed: &Values) {
+        for (name, value) in self.old.typed_fields(row) {
+            let hides_cell =
+                matches!(self.old.columns(row).original(row.position as usize, &name), Original::Digest(_));
+            if (hides_cell || !value.is_empty()) && !passed.contains_key(&name) && !name.ends_with(UNCERTAIN)
+            {
+                *self.tally.left_behind.entry(name).or_default() += 1;
+            }
+        }
+    }
+}
