@@ -40,6 +40,9 @@ pub struct Arguments {
     /// Give this folder its own room, and follow its edits, renames and deletions until you press Ctrl-C
     #[arg(long, value_name = "FOLDER")]
     project: Option<PathBuf>,
+    /// Forget the options with which the project has read its files so far
+    #[arg(long, requires = "project")]
+    reset_options: bool,
     /// Only print the link, including its secret
     #[arg(long)]
     no_browser: bool,
@@ -224,7 +227,7 @@ async fn follow(
     arguments: &Arguments,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let mut project = Project::open(relay, folder, &arguments.options).await?;
+    let mut project = Project::open(relay, folder, &arguments.options, arguments.reset_options).await?;
     let update = if project.is_followed_here() { Some(project.update().await) } else { None };
 
     let shown = shown(&project.link, arguments);

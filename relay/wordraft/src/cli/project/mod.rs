@@ -95,8 +95,8 @@ pub fn folder(path: &Path) -> Result<PathBuf, Failure> {
 }
 
 impl Project {
-    /// Finds the folder's room on this relay, or creates one.
-    pub async fn open(relay: &Link, path: &Path, given: &Options) -> Result<Project, Failure> {
+    /// Finds the folder's room on this relay, or creates one. The `given` options are added to its own, unless it `resets` those.
+    pub async fn open(relay: &Link, path: &Path, given: &Options, resets: bool) -> Result<Project, Failure> {
         let paths = Paths::of(relay, path)?;
         let lock = paths.lock()?;
         let mut record: Option<Record> = os::read_json(&paths.record()).map_err(|error| {
@@ -135,13 +135,15 @@ impl Project {
 
         let link = relay.to_room(cache.room.clone());
         let client = client::named(&link, FOLDER)?;
-        if given.words.is_empty() && lock.is_some() {
+        if !resets && lock.is_some() {
             let followed = room::read(&client).await?.folder;
-            folder.options = followed.map_or_else(|| cache.options.clone(), |followed| followed.options);
-            if !folder.options.is_empty() {
-                print_message!("The files are read as before, with {}", printable(&folder.options.join(" ")));
+            let known = followed.map_or_else(|| cache.options.clone(), |followed| followed.options);
+            folder.options = given.added_to(&known);
+            if folder.options != given.words {
+                print_message!("The files are read with {}", printable(&folder.options.join(" ")));
             }
         }
+        let storing = Options::parse(&folder.options)?.storing;
         if lock.is_some() {
             cache.options.clone_from(&folder.options);
             paths.save(&cache)?;
@@ -150,7 +152,7 @@ impl Project {
         Ok(Project {
             link,
             client,
-            storing: Options::parse(&folder.options)?.storing,
+            storing,
             folder,
             scanner: Scanner::new(path),
             paths,

@@ -2,6 +2,7 @@
 
 use crate::cli::documents::Storing;
 use crate::cli::failure::Failure;
+use crate::cli::fields::GROUP;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
 
@@ -15,10 +16,37 @@ pub struct Options {
 impl Options {
     pub fn parse(words: &[String]) -> Result<Options, Failure> {
         let matches = command().try_get_matches_from(words);
-        matches.and_then(|matches| Options::from_arg_matches(&matches)).map_err(|_| {
-            Failure::usage(format!("the project's options are invalid: {}", words.join(" ")))
-                .hint("give new ones")
+        let options = matches.and_then(|matches| Options::from_arg_matches(&matches)).ok();
+        options.filter(|options| options.storing.check().is_ok()).ok_or_else(|| {
+            Failure::usage(format!("the project's options do not go together: {}", words.join(" ")))
+                .hint("add --reset-options, and give all those that you want")
         })
+    }
+
+    /// The `known` words, with these options in place of those that set the same thing.
+    pub fn added_to(&self, known: &[String]) -> Vec<String> {
+        // The same options in another order would have all files read again.
+        if self
+            .words
+            .iter()
+            .all(|word| known.iter().rfind(|known| subject_of(known) == subject_of(word)) == Some(word))
+        {
+            return known.to_vec();
+        }
+
+        let is_replaced =
+            |known: &&String| self.words.iter().any(|word| subject_of(word) == subject_of(known));
+        known.iter().filter(|known| !is_replaced(known)).chain(&self.words).cloned().collect()
+    }
+}
+
+/// What a word sets: an option, or one field.
+fn subject_of(word: &str) -> (&str, String) {
+    let mut parts = word.split('=');
+    match parts.next().unwrap_or_default() {
+        "--field" => ("--field", parts.next().unwrap_or_default().trim().to_lowercase()),
+        "--group" | "--by-folder" => ("--field", GROUP.to_owned()),
+        option => (option, String::new()),
     }
 }
 
@@ -56,5 +84,34 @@ impl Args for Options {
 
     fn augment_args_for_update(command: Command) -> Command {
         Storing::augment_args_for_update(command)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn words(line: &str) -> Vec<String> {
+        line.split_whitespace().map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn an_option_replaces_only_the_one_that_sets_the_same_thing() {
+        let known = words("--field=wave=1 --group=a --column=text --rows");
+        for (given, expected) in [
+            ("--column=text", "--field=wave=1 --group=a --column=text --rows"),
+            ("", "--field=wave=1 --group=a --column=text --rows"),
+            ("--field=town=Oslo", "--field=wave=1 --group=a --column=text --rows --field=town=Oslo"),
+            ("--field=Wave=2 --column=answer", "--group=a --rows --field=Wave=2 --column=answer"),
+            ("--by-folder", "--field=wave=1 --column=text --rows --by-folder"),
+        ] {
+            assert_eq!(Options::parse(&words(given)).unwrap().added_to(&known), words(expected));
+        }
+    }
+
+    #[test]
+    fn options_that_contradict_each_other_are_refused() {
+        let merged = Options::parse(&words("--as=plain")).unwrap().added_to(&words("--column=text"));
+        assert!(Options::parse(&merged).is_err());
     }
 }
