@@ -155,6 +155,22 @@ async fn a_deleted_text_or_row_takes_its_earlier_versions_with_it_over_http() {
 }
 
 #[tokio::test]
+async fn an_archive_that_fails_half_way_deletes_no_earlier_version() {
+    let room = Room::start().await;
+    let path = room.folder.path().join("letters.tar");
+    let add = ["documents", "add", path.to_str().unwrap(), "--replace"];
+    let long = "herring ".repeat(20_000);
+    let archive =
+        |first: &str| testkit::archive::tar(&[("a.txt", first.as_bytes()), ("b.txt", long.as_bytes())]);
+    std::fs::write(&path, archive("teh")).unwrap();
+    let first = room.run(&add).await.json()["documents"][0]["id"].clone();
+
+    std::fs::write(&path, &archive("the")[..100_000]).unwrap();
+    assert_ne!(room.run(&add).await.code, Some(0));
+    assert_eq!(room.run(&["documents", "get", first.as_str().unwrap()]).await.code, Some(0));
+}
+
+#[tokio::test]
 async fn many_rows_are_deleted_with_their_earlier_versions() {
     let room = Room::start().await;
     for consent in ["given", "withdrawn"] {

@@ -93,6 +93,11 @@ impl<T: Transport> Client<T> {
         } else {
             transfer.send_in_parts(PART_BYTES).await
         };
+
+        // Deleting a replacement would take its earlier versions too. The next attempt finds it unchanged.
+        if transfer.file.parameters.iter().any(|(name, _)| *name == "replace") {
+            return added;
+        }
         match added {
             // Without a cluster, nothing can be deleted.
             Err(error) if !error.is_temporary() || error.is_timeout() => match transfer.roll_back().await {
