@@ -7,7 +7,7 @@ use super::proof::Proof;
 use super::version::{Marks, Version};
 use crate::columns::is_same_name;
 use crate::{Original, Retired, Row, Table, Values};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Ends the name of a typed field that may belong to an equal row.
 const UNCERTAIN: &str = " (uncertain)";
@@ -56,7 +56,10 @@ pub fn inherit(table: &mut Table, [old, new]: [&Version<'_>; 2], proof: &Proof, 
             continue;
         }
         let values = old.table.typed_fields(old_row);
-        if is_one_table && !is_earlier_version(old.table, new_row, old_row) {
+
+        // Only an identifier pairs different texts. A stored row with that identifier is this row, even if the link between them is lost.
+        let is_identified = old.table.digest(old_row).text != new.table.digest(new_row).text;
+        if is_one_table && !is_identified && !is_earlier_version(old.table, new_row, old_row) {
             heir.withdraw(new_row, &values, &settled);
         }
         heir.pass_on([old_row, new_row], &values);
@@ -78,12 +81,24 @@ pub fn inherit(table: &mut Table, [old, new]: [&Version<'_>; 2], proof: &Proof, 
         }
     }
 
-    for &row in new.rows.iter().filter(|row| is_one_table && unproven.has(**row)) {
+    let mut reused = new.rows.clone();
+    reused.retain(|row| is_one_table && unproven.has(*row) && !new.table.typed_fields(*row).is_empty());
+    for row in with_repeated_texts(new.table, reused) {
         heir.withdraw(row, &Values::new(), &settled);
     }
     for row in reported.others(&old.rows) {
         heir.report(row, &Values::new());
     }
+}
+
+/// Leaves out the `rows` whose text no other row of any version has. Such a row cannot be mistaken for another.
+fn with_repeated_texts(table: &Table, mut rows: Vec<Row>) -> Vec<Row> {
+    let mut counts: BTreeMap<u64, usize> = rows.iter().map(|row| (table.digest(*row).text, 0)).collect();
+    for row in table.rows() {
+        counts.entry(table.digest(row).text).and_modify(|count| *count += 1);
+    }
+    rows.retain(|row| counts[&table.digest(*row).text] > 1);
+    rows
 }
 
 /// The typed values in which all these rows agree.
