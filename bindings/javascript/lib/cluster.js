@@ -44,7 +44,9 @@ class Cluster {
   async add(source, options = {}) {
     const files = await disk();
     const sources = await inputs(source, files);
-    return table(options, (wasm, encoded) => this.#connection.client(wasm).add(files, sources, encoded));
+    const unnamed = sources.filter((input) => input.isUnnamed).map((input) => input.name);
+    const add = (wasm, encoded) => this.#connection.client(wasm).add(files, sources, encoded);
+    return table({ ...options, unnamed }, add);
   }
 
   documents() {

@@ -31,20 +31,22 @@ export async function disk() {
   };
 }
 
-/** Flattens a source into `{path}`, `{name, text}` and `{name, bytes}`. */
+/** Flattens a source into `{path}`, `{name, text}` and `{name, bytes}`. `isUnnamed` marks a name that was made up here. */
 export async function inputs(source, disk, all = []) {
   const name = source?.name ?? `text ${all.length + 1}`;
+  const isUnnamed = name !== source?.name;
   if (typeof source === "string") {
     if (!disk.exists) throw new TypeError('a browser cannot open paths: pass a File, or a string as { text: "..." }');
     all.push({ path: globalThis.process.platform === "win32" ? source.replaceAll("\\", "/") : source });
   } else if (source instanceof Blob) {
-    all.push({ name: source.webkitRelativePath || name, bytes: new Uint8Array(await source.arrayBuffer()) });
+    const bytes = new Uint8Array(await source.arrayBuffer());
+    all.push({ name: source.webkitRelativePath || name, isUnnamed, bytes });
   } else if (source instanceof Uint8Array) {
-    all.push({ name, bytes: source });
+    all.push({ name, isUnnamed, bytes: source });
   } else if (typeof source?.text === "string") {
-    all.push({ name: String(name), text: source.text });
+    all.push({ name: String(name), isUnnamed, text: source.text });
   } else if (source?.bytes instanceof Uint8Array || source?.bytes instanceof ArrayBuffer) {
-    all.push({ name: String(name), bytes: new Uint8Array(source.bytes) });
+    all.push({ name: String(name), isUnnamed, bytes: new Uint8Array(source.bytes) });
   } else if (source?.[Symbol.iterator]) {
     for (const item of source) await inputs(item, disk, all);
   } else {

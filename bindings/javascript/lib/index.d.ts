@@ -375,9 +375,10 @@ export interface Cluster {
   where(selection: string): Cluster;
   /**
    * Stores texts, and lists them. Texts with the same name and content count once, but `documents` lists each copy.
-   * With `replace`, an edited text takes the place and the fields of its earlier version.
+   * A text that may be a new version of a stored one fails with the code `may_be_version`. With `replace`, it takes the
+   * place and the fields of that. With `keepBoth`, both count.
    */
-  add(source: Source, options?: Options & { replace?: boolean }): Promise<Table<Document>>;
+  add(source: Source, options?: Options & { replace?: boolean; keepBoth?: boolean }): Promise<Table<Document>>;
   /** Lets the earlier version with this id count again, instead of the current one. */
   restore(document: string): Promise<void>;
   /** Lists the stored texts. */

@@ -15,7 +15,7 @@ from . import _questions
 from ._connection import Connection
 from ._lock import Lock, hold
 from ._results import Error, Table, table
-from ._sources import Options, Source, encode, inputs
+from ._sources import Options, Source, encode, numbered_inputs
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -95,14 +95,16 @@ class Cluster(_questions.Stored):
         selected._selection = selection
         return selected
 
-    def add(self, source: Source, *, replace: bool = False, **options: Unpack[Options]) -> Table:
+    def add(self, source: Source, *, replace: bool = False, keep_both: bool = False, **options: Unpack[Options]) -> Table:
         """Stores texts, and lists them.
 
         Texts with the same name and content count once, so running a cell again changes no figure. `documents` lists
-        each copy. With `replace`, an edited text takes the place and the fields of its earlier version.
+        each copy. A text that may be a new version of a stored one fails with the code ``may_be_version``. With
+        `replace`, it takes the place and the fields of that. With `keep_both`, both count.
         """
-        encoded = encode({**options, "replace": replace})
-        added = self._connection.run(self._connection.client.add(inputs(source, options), encoded))
+        sources, unnamed = numbered_inputs(source, options)
+        encoded = encode({**options, "replace": replace, "keep_both": keep_both, "unnamed": unnamed})
+        added = self._connection.run(self._connection.client.add(sources, encoded))
         return table(added, stacklevel=1)
 
     def documents(self) -> Table:

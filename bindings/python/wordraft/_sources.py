@@ -102,10 +102,23 @@ class TrendOptions(SearchOptions, PartOptions):
 
 def inputs(source: object, options: Mapping[str, Any]) -> list[Input]:
     """Flattens a source into paths, and pairs of name and content."""
-    return [
-        item if isinstance(item, str) else (f"text {number}" if item[0] is None else item[0], item[1])
-        for number, item in enumerate(_flattened(source, options), 1)
-    ]
+    return numbered_inputs(source, options)[0]
+
+
+def numbered_inputs(source: object, options: Mapping[str, Any]) -> tuple[list[Input], list[str]]:
+    """Also returns the names that it has given to contents without one."""
+    items: list[Input] = []
+    unnamed: list[str] = []
+    for number, item in enumerate(_flattened(source, options), 1):
+        if isinstance(item, str):
+            items.append(item)
+            continue
+        name, content = item
+        if name is None:
+            name = f"text {number}"
+            unnamed.append(name)
+        items.append((name, content))
+    return items, unnamed
 
 
 def _flattened(source: object, options: Mapping[str, Any]) -> Iterator[str | tuple[str | None, Content]]:

@@ -4,31 +4,38 @@ use crate::cluster::Room;
 use crate::files::left_out;
 use crate::{Error, Table, file_error};
 use api::client::{Details, Transport, Upload, read_piece};
-use api::{AddedDocument, AddedFile, DocumentView, Replace, code};
+use api::{AddedDocument, AddedFile, Replace, code};
 use futures_util::{StreamExt as _, stream};
 use local::{Input, document_names};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Serialize, Deserialize)]
 struct Adding {
     #[serde(default)]
     replace: bool,
+    #[serde(default)]
+    keep_both: bool,
+    /// The names that the package has made up. They say nothing about versions.
+    #[serde(default)]
+    unnamed: BTreeSet<String>,
 }
 
 impl<T: Transport> Room<'_, T> {
     pub async fn add(&self, inputs: Vec<Input>) -> Result<Table, Error> {
         let options = &self.call.options;
-        let Adding { replace } = self.call.own()?;
+        let Adding { replace, keep_both, unnamed } = self.call.own()?;
         options.check(&inputs)?;
         let pattern = options.settings(self.call.common.mode)?.fields;
         let mut documents = Vec::new();
         let mut warnings = Vec::new();
         let mut first_refusal = None;
+        let mut first_doubt = None;
         for (input, name) in inputs.iter().zip(document_names(&inputs)) {
             let details = Details {
                 replace: replace.then_some(Replace::Name),
+                keep_both: keep_both || !replace && unnamed.contains(input.name()),
                 source: input.source_id(),
                 bytes: input.size(),
                 fields: BTreeMap::new(),
@@ -42,6 +49,10 @@ impl<T: Transport> Room<'_, T> {
                         message: format!("{name} cannot be read: {}", error.message),
                         ..error
                     });
+                    continue;
+                }
+                Err(error) if error.is(code::MAY_BE_VERSION) => {
+                    first_doubt.get_or_insert(error);
                     continue;
                 }
                 stored => stored?,
@@ -60,24 +71,15 @@ impl<T: Transport> Room<'_, T> {
             }
         }
 
+        if let Some(doubt) = first_doubt {
+            return Err(
+                doubt.with_hint("use the option replace if it is a new version, or the option to keep both")
+            );
+        }
         if let Some(error) = first_refusal.filter(|_| documents.is_empty()) {
             return Err(error);
         }
-        warnings.extend(self.earlier_versions(&documents).await?);
         Ok(Table { warnings, ..Table::of("documents", json!({ "documents": documents })) })
-    }
-
-    /// Warns about names that other texts have too, as when a file was edited and added again.
-    async fn earlier_versions(&self, added: &[DocumentView]) -> Result<Option<String>, Error> {
-        let mut counts: BTreeMap<&str, isize> = BTreeMap::new();
-        added.iter().for_each(|document| *counts.entry(&document.name).or_default() -= 1);
-        for stored in self.documents(None).await? {
-            counts.get_mut(stored.name.as_str()).into_iter().for_each(|count| *count += 1);
-        }
-        let repeated = counts.into_iter().find(|(_, count)| *count > 0);
-        Ok(repeated.map(|(name, _)| {
-            format!("{name}: a different text has this name too, and both count. If it is an earlier version, use the option replace")
-        }))
     }
 
     async fn upload(&self, input: &Input, name: &str, details: &Details) -> Result<AddedFile, Error> {

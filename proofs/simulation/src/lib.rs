@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "6f65ebf662004a4c2af2b282126feefc717b312a49d8012fb2660b5304f2f17f";
+pub const CORE_DIGEST: &str = "fce18bcbd95315f8d6829371219ce9d0249cd0eec8cd2fa7e884a6324eb13a0b";

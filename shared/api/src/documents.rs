@@ -234,9 +234,9 @@ pub struct AddedFile {
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Replace {
-    /// Those with its name or its `source`, unless they have another author.
+    /// That with its `source`, or else the one of which it may be a version, or else the one with its name.
     Name,
-    /// Only those with its `source`, and not if their fields contradict the given ones.
+    /// Only that with its `source`, and not if its fields contradict the given ones.
     File,
     /// Those of the same file of the room's project.
     Project,
@@ -250,6 +250,20 @@ impl Replace {
             Replace::Project => "project",
         }
     }
+}
+
+/// A stored text or table of which an upload may be a version.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct Candidate {
+    /// Its id.
+    pub id: DocumentId,
+    /// Its name.
+    pub name: String,
+    /// The name of the uploaded text, which may be one of several in an archive.
+    pub upload: String,
+    /// Whether `replace=name` would replace it.
+    pub can_replace: bool,
 }
 
 /// A file in an archive that cannot be read.

@@ -1,5 +1,6 @@
 //! The error of every request, whether the relay has sent it or a client has made it.
 
+use crate::Candidate;
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -9,6 +10,8 @@ pub mod code {
     pub const BAD_REQUEST: &str = "bad_request";
     pub const BUSY: &str = "busy";
     pub const CONFLICT: &str = "conflict";
+    /// An upload may be a version of a stored text, and was not stored.
+    pub const MAY_BE_VERSION: &str = "may_be_version";
     pub const NO_NODE: &str = "no_node";
     /// A manager has deleted the room.
     pub const ROOM_DELETED: &str = "room_deleted";
@@ -48,6 +51,9 @@ pub struct Error {
     /// If a part of an upload would leave a gap: the number of bytes that the relay has
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub received: Option<u64>,
+    /// With `may_be_version`: the stored texts of which the upload may be a version
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub candidates: Vec<Candidate>,
     #[serde(skip)]
     pub cause: Cause,
 }
@@ -76,6 +82,7 @@ impl Error {
             message: message.into(),
             hint: hint.into(),
             received: None,
+            candidates: Vec::new(),
             cause: Cause::Local,
         }
     }

@@ -1,5 +1,6 @@
 //! What clients ask for, and what they are told.
 
+use crate::identity::{Doubt, InDoubt, Intent};
 use crate::records::{Folder, Pupil, Reading, Round, RoundKey, RoundState};
 use crate::{Fields, ROUNDS_MAX, TableVersion, Text};
 use base::ids::{DocumentId, Hash, NodeId};
@@ -81,12 +82,8 @@ pub fn file_in_download(name: &str, namesakes: usize) -> Hash {
 /// Which text an upload replaces.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Placement {
-    /// None. It always gets its own id. `file` is the digest of its absolute path.
-    New { file: Option<Hash> },
-    /// Those of its name or its file, unless they may be someone else's.
-    Namesake { file: Option<Hash> },
-    /// Only that of the same file, and not if the typed fields contradict its own.
-    SameFile(Hash),
+    /// That which [`identity::decide`](crate::identity::decide) finds. `file` is the digest of its absolute path.
+    File { file: Option<Hash>, intent: Intent },
     /// That at the same place in the project.
     Project { reading: Reading, part: String },
     /// The pupil's earlier one.
@@ -95,6 +92,11 @@ pub enum Placement {
     Table(Box<TableVersion>),
     /// It is given up, and its blocks are erased at once.
     Nowhere,
+}
+
+impl Placement {
+    /// The upload is a source of its own, whatever the room has.
+    pub const ALONE: Placement = Placement::File { file: None, intent: Intent::Add(InDoubt::KeepBoth) };
 }
 
 /// A change that adds no text. A list has at most [`BATCH_MAX`](crate::BATCH_MAX) items, except that of moves.
@@ -197,4 +199,6 @@ pub enum Refusal {
     PeriodTooLong,
     #[error("the table has changed since it was read")]
     TableChanged,
+    #[error("{0}")]
+    InDoubt(Doubt),
 }

@@ -7,13 +7,14 @@
 //! 2. Its node's [`Planner`] turns that into one [`Commit`] and a [`Report`].
 //! 3. Every member applies the commit, unless something that the planner has read has changed since. The node then plans again.
 //!
-//! Only the planner guesses. It may change with any release, whereas applying a commit is part of the log's format.
+//! The planner, with the rules of [`identity`], may change with any release, whereas applying a commit is part of the log's format.
 //!
 //! The crate knows nothing of blocks, jobs or Raft. The state machine keeps the texts themselves, and lends them as [`Texts`].
 
 mod commit;
 mod edit;
 mod fields;
+pub mod identity;
 pub mod migrate;
 mod plan;
 pub mod project;

@@ -33,11 +33,15 @@ pub struct TableVersion {
     pub has_lost_rows: bool,
 }
 
-/// Where a table's file is.
+/// Where a table's file is. Only the planner reads it, so it is not in the log.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Home {
-    /// By the digest of its absolute path, if that is known.
-    File(Option<Hash>),
+    File {
+        /// The digest of its absolute path, if that is known.
+        file: Option<Hash>,
+        /// The tables with which it was compared. If set, its commit fails when another one with its name or its file has appeared.
+        compared: Option<Vec<DocumentId>>,
+    },
     Project {
         reading: Reading,
         part: String,

@@ -15,6 +15,9 @@ pub struct Text<'a> {
     /// Equal texts have equal digests.
     pub content: Hash,
     pub bytes: u64,
+    /// The number of its words between spaces, if that was recorded. The digests in commits do not cover it.
+    #[serde(skip)]
+    pub words: Option<u64>,
     pub added_at: Time,
     pub is_temporary: bool,
     /// Who added it, if the cluster recorded that.

@@ -170,7 +170,8 @@ impl Node {
     pub(super) fn edit_ended(&mut self, ended: Option<Ended>, ready: &mut Ready) {
         let Some(Ended { request, result, upload }) = ended else { return };
         // If the room had its text already, nothing else ends the upload.
-        if let Some(document) = upload.filter(|_| result.is_ok()) {
+        let is_placed = result.as_ref().is_ok_and(|reply| !matches!(reply, Reply::InDoubt(_)));
+        if let Some(document) = upload.filter(|_| is_placed) {
             self.data.upload_ended(&mut self.env.context(ready), document);
         }
         ready.replies.push((request, result));

@@ -9,6 +9,7 @@ use crate::state_machine::{Lent, NewText, Outcome, Rejection, StateMachine, Uplo
 use crate::{errors, permissions, requests};
 use base::ids::DocumentId;
 use base::time::Time;
+use catalogue::identity::{InDoubt, Intent};
 use catalogue::{
     Commit, Edit, Fate, Placement, Plan, Planner, Query, Refusal, Report, Rights, Step, TableVersion, Upload,
 };
@@ -69,8 +70,13 @@ impl Edits {
         let mut pending = Pending { wish, rights, expires_at, stage: Stage::Reading };
 
         // A text that replaces nothing depends on nothing, which saves most uploads a round trip.
-        let is_independent =
-            matches!(&pending.wish, Wish::Upload(_, Upload { placement: Placement::New { .. }, .. }));
+        let is_independent = matches!(
+            &pending.wish,
+            Wish::Upload(
+                _,
+                Upload { placement: Placement::File { intent: Intent::Add(InDoubt::KeepBoth), .. }, .. }
+            )
+        );
         let mut work = Work { env, proposals, request, pending: &mut pending };
         let progress = if is_independent { work.plan() } else { work.read() };
         self.settle(proposals, request, pending, progress)
@@ -178,10 +184,11 @@ impl Work<'_, '_> {
             Wish::Upload(text, _) if machine.stored_text(text.id).is_some() => {
                 Err(errors::rejected(Rejection::NoDocument(text.id)))
             }
-            Wish::Upload(..) | Wish::Edit(_) => {
-                let plan = self.make_plan().map_err(errors::refused)?;
-                self.commit(plan)
-            }
+            Wish::Upload(..) | Wish::Edit(_) => match self.make_plan() {
+                Ok(plan) => self.commit(plan),
+                Err(Refusal::InDoubt(doubt)) => Ok(Some(Reply::InDoubt(doubt))),
+                Err(refusal) => Err(errors::refused(refusal)),
+            },
         }
     }
 

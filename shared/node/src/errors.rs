@@ -128,6 +128,7 @@ pub(super) fn refused(refusal: Refusal) -> RequestError {
         Refusal::TooManyRounds | Refusal::OtherFolder => (ErrorCode::Conflict, "create another room"),
         Refusal::FilesChanged => (ErrorCode::Conflict, "compare them with the folder again"),
         Refusal::TableChanged => (ErrorCode::Conflict, "try again"),
+        Refusal::InDoubt(_) => (ErrorCode::Conflict, "replace that, or keep both"),
         Refusal::PeriodTooLong => (ErrorCode::BadRequest, "choose a shorter time"),
     };
     failure(code, refusal.to_string(), hint)

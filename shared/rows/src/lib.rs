@@ -11,6 +11,7 @@
 mod builder;
 mod column;
 mod columns;
+mod likeness;
 mod overridden;
 mod pairing;
 mod records;
@@ -24,6 +25,7 @@ mod varint;
 pub use builder::{Builder, Cell, NewGroup};
 pub use column::Column;
 pub use columns::{Columns, Digest, Retired, retired_offsets};
+pub use likeness::Likeness;
 pub use overridden::{Original, Overridden};
 pub use pairing::{Leaving, Paired, Pairing, Tally};
 pub use records::{GroupRecord, RowEdit, TableRecord, Values, is_in_table, row_id, rows_of, serial_of};

@@ -9,7 +9,9 @@ mod proof;
 mod succession;
 mod version;
 
-use crate::{Columns, Digest, GroupRecord, Malformed, NewGroup, Retired, Row, Table, Texts, TextsWriter};
+use crate::{
+    Columns, Digest, GroupRecord, Likeness, Malformed, NewGroup, Retired, Row, Table, Texts, TextsWriter,
+};
 use base::ids::DocumentId;
 use base::time::Time;
 use foldhash::fast::FixedState;
@@ -24,7 +26,7 @@ use version::{Marks, Version};
 pub enum Leaving {
     /// They stay as earlier versions.
     AsVersions,
-    /// The file is not known to be the table's own. If most rows are missing from it, they go on counting.
+    /// Another stored table takes their place. If that lacks most of them, they go on counting.
     UnlessMost,
     /// A project moves them to the trash.
     ToTrash(Time),
@@ -37,6 +39,8 @@ pub struct Pairing {
     known: Vec<Known>,
     /// For each row of the file: its number there, and its row in the table unless it is new.
     lines: Vec<(u32, Option<DocumentId>)>,
+    /// The digest of each row of the file.
+    digests: Vec<Digest>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -94,11 +98,12 @@ impl Pairing {
             old.rows().filter(|row| old.retirement(*row) != Some(Retired::Deleted)).collect();
         rows.sort_by_cached_key(|row| (old.digest(*row), old.retirement(*row).is_some(), old.number(*row)));
         let known = |row: &Row| Known { digest: old.digest(*row), id: old.id_of(*row), seen: 0 };
-        Pairing { known: rows.iter().map(known).collect(), lines: Vec::new() }
+        Pairing { known: rows.iter().map(known).collect(), lines: Vec::new(), digests: Vec::new() }
     }
 
     /// Takes the file's next group, and returns those of its rows that have to be stored.
     pub fn take(&mut self, group: NewGroup) -> Result<Option<NewGroup>, Malformed> {
+        self.digests.extend(&group.columns.digests);
         let mut new = Vec::new();
         for (position, (digest, number)) in
             (0..).zip(group.columns.digests.iter().zip(&group.columns.numbers))
@@ -136,6 +141,26 @@ impl Pairing {
     /// The number of rows that the file has had so far.
     pub fn rows(&self) -> usize {
         self.lines.len()
+    }
+
+    /// The likeness of the rows that the file has had so far.
+    pub fn likeness(&self) -> Likeness {
+        Likeness::of(self.digests.clone())
+    }
+
+    /// Whether the old table has any of the file's rows, which [`Pairing::take`] has therefore not returned.
+    pub fn has_found_rows(&self) -> bool {
+        self.lines.iter().any(|(_, known)| known.is_some())
+    }
+
+    /// The pairing of the same file with another table, if that has all its rows.
+    pub fn repeated_in(&self, table: &Table) -> Option<Pairing> {
+        let mut pairing = Pairing { digests: self.digests.clone(), ..Pairing::new(table) };
+        for ((number, _), digest) in self.lines.iter().zip(&self.digests) {
+            let known = pairing.claim(*digest)?;
+            pairing.lines.push((*number, Some(known)));
+        }
+        Some(pairing)
     }
 
     /// Builds the next version. `table` is the old one as it is now, and `new` are the rows that [`Pairing::take`] has returned.
@@ -217,19 +242,21 @@ impl Pairing {
         inheritance::inherit(table, [&old, &new], &proof::prove(&old, &new, &[]), tally);
     }
 
-    /// Lets the rows of `new` replace those of another table. Equal ones stay in both, and count once as copies.
-    pub fn supersede(table: &mut Table, new: &Table, tally: &mut Tally) {
+    /// Lets the rows of `new` replace those of another table. With [`Leaving::UnlessMost`], equal ones stay in both, and count once.
+    pub fn supersede(table: &mut Table, new: &Table, leaving: Leaving, tally: &mut Tally) {
         let before = table.clone();
         let versions = [&before, new].map(Version::current);
         let proven = proof::prove(&versions[0], &versions[1], &[]).pairs;
         let counted = versions[0].rows.len();
 
         let mut succession = Succession::of(versions, &proven, counted);
-        succession.spare(|old, successor| {
-            new.find(successor).is_some_and(|row| {
-                before.digest(old) == new.digest(row) && before.name_of(old) == new.name_of(row)
-            })
-        });
-        succession.retire(table, Leaving::UnlessMost, tally);
+        if matches!(leaving, Leaving::UnlessMost) {
+            succession.spare(|old, successor| {
+                new.find(successor).is_some_and(|row| {
+                    before.digest(old) == new.digest(row) && before.name_of(old) == new.name_of(row)
+                })
+            });
+        }
+        succession.retire(table, leaving, tally);
     }
 }

@@ -115,6 +115,13 @@ impl Table {
         self.columns(row).digests[row.position as usize]
     }
 
+    /// The digests of the rows that count, in the order of the file.
+    pub fn digests(&self) -> Vec<Digest> {
+        let mut rows: Vec<Row> = self.rows().filter(|row| self.retirement(*row).is_none()).collect();
+        rows.sort_by_key(|row| self.number(*row));
+        rows.into_iter().map(|row| self.digest(row)).collect()
+    }
+
     /// The cell as the file has it, unless a typed value overrides it.
     pub(crate) fn cell(&self, row: Row, header: &str) -> Option<&str> {
         let (_, column) = self.columns(row).cells.iter().find(|(known, _)| known == header)?;
@@ -218,6 +225,26 @@ impl Table {
             }
         }
         has_revived
+    }
+
+    /// Deletes those of the `replaced` rows that say nothing which their successors do not. Returns the others.
+    pub fn drop_repeated(&mut self, mut replaced: Vec<DocumentId>) -> Vec<DocumentId> {
+        let predecessors = self.predecessors();
+        replaced.retain(|id| {
+            let Some(row) = self.find(*id) else { return true };
+            let successor = self.successor(row).and_then(|successor| self.find(successor));
+            let is_repeated = successor.is_some_and(|successor| {
+                self.digest(row) == self.digest(successor)
+                    && self.own_name(row) == self.own_name(successor)
+                    && self.typed_fields(row) == self.typed_fields(successor)
+            });
+            let stays = !is_repeated || predecessors.contains_key(id);
+            if !stays {
+                self.retire(row, Some(Retired::Deleted));
+            }
+            stays
+        });
+        replaced
     }
 
     /// Lets earlier versions count in place of the current ones. Returns those of them that are in this table.

@@ -7,11 +7,12 @@ mod events;
 mod fitting;
 mod import;
 mod loading;
+mod rivals;
 mod trash;
 mod writing;
 
 pub use changes::{delete_rows, describe_rows, make_current, needs_tidying, tidy};
-pub use import::{Import, Imported, NewTable, Replacing, has_single_rows};
+pub use import::{Import, Imported, NewTable, has_single_rows};
 pub use loading::{ColumnCache, Listing};
 pub use trash::{change_trash, trashed_rows};
 pub use writing::discard;
@@ -78,6 +79,15 @@ pub(crate) fn malformed(error: Malformed) -> RequestError {
 impl Tables {
     pub fn position(&self, table: DocumentId) -> Option<usize> {
         self.stored.iter().position(|stored| stored.text.id == table)
+    }
+
+    fn table(&self, id: DocumentId) -> Option<&rows::Table> {
+        self.position(id).map(|at| &self.rows.tables()[at].table)
+    }
+
+    /// The ids of all tables outside the trash.
+    fn ids(&self) -> Vec<DocumentId> {
+        self.stored.iter().map(|stored| &stored.text).chain(&self.unreadable).map(|text| text.id).collect()
     }
 
     /// A change must not take a table that cannot be read for one that does not exist.

@@ -5,7 +5,7 @@ use super::row_tasks;
 use base::limits;
 use bridge::Attachment;
 use bridge::import::{Done, Step, TableFile};
-use catalogue::Fields;
+use catalogue::{Fields, Placement};
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
@@ -15,7 +15,7 @@ use node::state_machine::Retention;
 use questions::report::{counted, thousands};
 use rows::NewGroup;
 use std::sync::Arc;
-use stored::tables::{ColumnCache, Import, Imported, Listing, NewTable, Replacing, has_single_rows};
+use stored::tables::{ColumnCache, Import, Imported, Listing, NewTable, has_single_rows};
 use stored::{Catalogue, Cluster as _, ServiceResult, request_error};
 
 struct Importer {
@@ -65,7 +65,10 @@ impl Importer {
             }
             Step::Finish(origin) => {
                 let before = Listing::read(&self.node).await?.tables.tables;
-                let imported = self.table.take().ok_or_else(unexpected)?.import.finish(origin).await?;
+                let imported = match self.table.take().ok_or_else(unexpected)?.import.finish(origin).await? {
+                    Ok(imported) => imported,
+                    Err(doubt) => return Ok(Done::InDoubt(doubt)),
+                };
                 let is_new = before.iter().all(|table| table.id != imported.table);
                 return Ok(Done::Stored { table: imported.table, is_new, notes: notes_on(imported) });
             }
@@ -89,7 +92,7 @@ impl Importer {
 
     async fn begin(
         &mut self,
-        TableFile { name, label, text_columns, replaces, is_manager, rows_max }: TableFile,
+        TableFile { name, label, text_columns, intent, is_manager, rows_max }: TableFile,
     ) -> ServiceResult<()> {
         let new = NewTable {
             name,
@@ -97,7 +100,7 @@ impl Importer {
             text_columns,
             retention: Retention::Keep,
             rights: self.node.rights(is_manager).await?,
-            replacing: if replaces { Replacing::Namesakes(None) } else { Replacing::Nothing(None) },
+            placement: Placement::File { file: None, intent },
             fields: Fields::new(),
             id: None,
             bytes: None,

@@ -2,6 +2,7 @@
 //! freed when it ends. Such a worker also does the [`RowTask`]s.
 
 use base::ids::DocumentId;
+use catalogue::identity::{Doubt, Intent};
 use node::state_machine::{Origin, TextFields};
 use serde::{Deserialize, Serialize};
 
@@ -33,6 +34,8 @@ pub enum Done {
         is_new: bool,
         notes: Vec<String>,
     },
+    /// The table was not stored.
+    InDoubt(Doubt),
     /// The rows that a [`RowTask`] has found, as a JSON list of `api::DocumentView`.
     Rows(String),
 }
@@ -55,8 +58,7 @@ pub struct TableFile {
     pub label: String,
     /// The headers of the columns that become its texts.
     pub text_columns: Vec<String>,
-    /// Whether it is a version of the table with its name and its column.
-    pub replaces: bool,
+    pub intent: Intent,
     /// Others replace only their own tables.
     pub is_manager: bool,
     pub rows_max: usize,

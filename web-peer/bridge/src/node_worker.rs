@@ -224,11 +224,22 @@ pub struct UploadOptions {
     pub details: Option<Box<catalogue::Upload>>,
 }
 
-/// The text that stands for an upload, and what its commit has done.
+/// What became of an upload.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Uploaded {
-    pub document: DocumentId,
-    pub report: Box<catalogue::Report>,
+pub enum Uploaded {
+    /// The text that stands for it, and what its commit has done.
+    Stored {
+        document: DocumentId,
+        report: Box<catalogue::Report>,
+    },
+    InDoubt(catalogue::identity::Doubt),
+}
+
+impl Uploaded {
+    /// An upload without details is never in doubt, so it always has a text.
+    pub fn document(&self) -> Option<DocumentId> {
+        if let Uploaded::Stored { document, .. } = self { Some(*document) } else { None }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -78,8 +78,14 @@ impl Work {
 
         let origin = origin.map(|origin| origin.counted_by(&chunker));
         match self.ask(Request::FinishUpload { upload, origin }).await? {
-            Reply::Placed { document, report, .. } => Ok(Uploaded { document: document.id, report }),
-            Reply::Document(document) => Ok(Uploaded { document: document.id, report: Box::default() }),
+            Reply::Placed { document, report, .. } => Ok(Uploaded::Stored { document: document.id, report }),
+            Reply::Document(document) => {
+                Ok(Uploaded::Stored { document: document.id, report: Box::default() })
+            }
+            Reply::InDoubt(doubt) => {
+                let _best_effort = self.ask_once(Request::AbortUpload { upload }).await;
+                Ok(Uploaded::InDoubt(doubt))
+            }
             _ => Err(unexpected()),
         }
     }

@@ -7,6 +7,7 @@ use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::rng::Rng;
 use base::time::Duration;
 use bytes::Bytes;
+use catalogue::identity::Intent;
 use catalogue::{Answer, Edit, Fields, File, Origin, Placement, Pupil, Query, Rights, RoundKey, Upload};
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Author, JobKind, JobOptions, JobState, Retention, TextFields};
@@ -84,7 +85,7 @@ impl Step {
         } else {
             Origin::Typed.of(mark(version.source))
         };
-        let details = Upload::new(Placement::Namesake { file: None }, fields);
+        let details = Upload::new(Placement::File { file: None, intent: Intent::Replace }, fields);
         Step::Upload { version, name: version.source.to_string(), id: DocumentId::random(rng), details }
     }
 
@@ -120,7 +121,7 @@ impl Step {
                 }
             }
             Step::StoreReport { day, id } => {
-                let details = Upload::new(Placement::New { file: None }, Fields::new());
+                let details = Upload::new(Placement::ALONE, Fields::new());
                 upload_request(stage, upload, open("report", *id), details, REPORTS[*day - 1].into())?
             }
             Step::CountReport { job, .. } if stage == 1 => Request::AwaitJob { job: *job },

@@ -1,11 +1,12 @@
 //! The files that the clients import. Each row says who it is, so the model recognises it wherever it appears.
 
 use base::ids::{DocumentId, Hash};
-use catalogue::{Fields, Reading, Rights};
+use catalogue::identity::Intent;
+use catalogue::{Fields, Placement, Reading, Rights};
 use node::state_machine::{Origin, Retention};
 use rows::{Builder, Cell, Values};
 use std::sync::Arc;
-use stored::tables::{ColumnCache, Import, Imported, NewTable, Replacing};
+use stored::tables::{ColumnCache, Import, Imported, NewTable};
 use stored::{Cluster, ServiceResult};
 
 /// About three rows.
@@ -44,14 +45,16 @@ impl Version {
         format!("row {}", self.key)
     }
 
+    /// The key must be the only column that identifies rows, so it is no number, and each row has its own column for the version.
     pub fn cells(self) -> Values {
-        let cells =
-            [("key", self.key.to_string()), ("number", self.number.to_string()), ("marker", self.marker())];
-        cells.map(|(header, value)| (header.to_owned(), value)).into()
+        let key = format!("k{}", self.key);
+        [(key.clone(), format!("{} {}", self.number, self.marker())), ("key".to_owned(), key)].into()
     }
 
     pub fn of(fields: &Values) -> Option<Version> {
-        Some(Version { key: fields.get("key")?.parse().ok()?, number: fields.get("number")?.parse().ok()? })
+        let key = fields.get("key")?;
+        let (number, _) = fields.get(key)?.split_once(' ')?;
+        Some(Version { key: key.strip_prefix('k')?.parse().ok()?, number: number.parse().ok()? })
     }
 }
 
@@ -76,9 +79,9 @@ impl File {
             text_columns: vec![TEXT_COLUMN.to_owned()],
             retention: Retention::Keep,
             rights: Rights::All,
-            replacing: match self {
-                File::Reviews | File::Answers => Replacing::Namesakes(None),
-                File::Diary => Replacing::Project { reading, part: String::new() },
+            placement: match self {
+                File::Reviews | File::Answers => Placement::File { file: None, intent: Intent::Replace },
+                File::Diary => Placement::Project { reading, part: String::new() },
             },
             fields: Fields::new(),
             id: Some(id),
@@ -120,5 +123,8 @@ pub async fn read<C: Cluster>(mut import: Import<C>, rows: &[Version]) -> Servic
         words_by_space: None,
         characters: None,
     };
-    import.finish(origin).await
+    Ok(import
+        .finish(origin)
+        .await?
+        .unwrap_or_else(|doubt| panic!("a replacement has several candidates: {doubt}")))
 }

@@ -19,6 +19,8 @@ pub struct Content {
     pub trash: BTreeSet<Version>,
     /// The fields that the owner has typed.
     pub codes: BTreeMap<Version, Values>,
+    /// The rows that an import has just brought back. They may also get the fields of their other versions.
+    returned: BTreeSet<Version>,
 }
 
 /// The versions of a row that are not in the trash.
@@ -57,6 +59,17 @@ impl Content {
         self.listed().chain(self.trash.iter().copied())
     }
 
+    /// Whether a table in this state may be read as `seen`.
+    fn explains(&self, seen: &Content) -> bool {
+        let mut codes = seen.codes.clone();
+        for row in &self.returned {
+            let is_expected = |name: &String| self.codes.get(row).is_some_and(|own| own.contains_key(name));
+            codes.entry(*row).or_default().retain(|name, _| is_expected(name));
+        }
+        codes.retain(|_, fields| !fields.is_empty());
+        self.lines == seen.lines && self.trash == seen.trash && self.codes == codes
+    }
+
     fn apply(&mut self, file: File, change: &Change) {
         match change {
             Change::Import(rows) => self.import(file, rows),
@@ -74,6 +87,9 @@ impl Content {
     }
 
     fn import(&mut self, file: File, rows: &[Version]) {
+        let is_back = |row: &Version| !self.counted().any(|counted| counted.key == row.key);
+        self.returned = rows.iter().copied().filter(is_back).collect();
+
         for old in self.counted().filter(|old| !rows.contains(old)).collect::<Vec<_>>() {
             let successor = rows.iter().find(|new| new.key == old.key);
             if let Some((new, codes)) = successor.zip(self.codes.get(&old).cloned()) {
@@ -265,7 +281,7 @@ impl Model {
 
     pub fn check_read(&mut self, promises: &Promises, file: File, seen: &Seen) -> Result<(), String> {
         let states = self.states_since(promises, file);
-        if !states.contains(&seen.content) {
+        if !states.iter().any(|state| state.explains(&seen.content)) {
             return Err(format!(
                 "{} was read as {:?}, which is none of {states:?}",
                 file.name(),

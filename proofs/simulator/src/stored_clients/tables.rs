@@ -160,13 +160,11 @@ impl Client {
         let number = || self.model.borrow_mut().next_number();
         let mut rows = Vec::new();
 
-        // A file that lacks most rows would be taken for another table.
-        let mut may_drop = content.counted().count() / 2;
         for row in content.counted().filter(|row| !STEADY.contains(row)) {
             match rng.below(8) {
                 0 | 1 => rows.push(Version { number: number(), ..row }),
                 2 => rows.extend(pick(rng, content.stored().filter(|other| other.key == row.key))),
-                3 if may_drop > 0 => may_drop -= 1,
+                3 => {}
                 _ => rows.push(row),
             }
         }

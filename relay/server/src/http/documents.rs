@@ -22,6 +22,7 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base::ids::{DocumentId, Hash};
 use base::limits;
+use catalogue::identity::{InDoubt, Intent};
 use catalogue::{Reading, Rights};
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{ClusterView, ErrorCode};
@@ -62,6 +63,9 @@ pub struct AddParameters {
     /// Take the place of stored texts, which stay as earlier versions. An equal text is not stored again
     #[param(inline)]
     replace: Option<Replace>,
+    /// `true`: count it beside stored texts of which it may be a version. `false`: refuse it then. The default is `true` only for an upload
+    /// without `source`, `rows` and `replace`
+    keep_both: Option<bool>,
     /// Any string that identifies the file, such as a digest of its absolute path. Only a digest of it is stored. In a project it is
     /// the file's path, and by default its name
     #[param(max_length = 1024)]
@@ -181,7 +185,7 @@ pub async fn describe(
         (status = 201, body = AddedFile, headers(("Location", description = "The document's URL"))),
         (status = 202, body = AddedFile, description = "Sent instead of 201 through a proxy, if storing takes longer than 15 s"),
         (status = 408, description = "`timeout`: the text stopped arriving"),
-        (status = 409, description = "`conflict`: the limit on documents is reached"),
+        (status = 409, description = "`may_be_version`: send it again with `replace` or `keep_both`; `conflict`: the limit on documents is reached"),
         (status = 413, description = "`too_large`, or `unreadable_file`"),
         (status = 415, description = "`unreadable_file`: the hint says what to do"),
         (status = 422, description = "`key_reused`: the `Idempotency-Key` was sent with another text"),
@@ -257,13 +261,24 @@ impl AddParameters {
             ));
         }
 
-        let source = self.source.as_ref().map(|source| Hash::of(source.as_bytes()));
+        if self.keep_both == Some(true) && matches!(self.replace, Some(Replace::Name | Replace::Project)) {
+            return Err(refusal(
+                "an upload cannot both replace a text and keep it",
+                "leave out replace or keep_both",
+            ));
+        }
+
+        let file = self.source.as_ref().map(|source| Hash::of(source.as_bytes()));
+        let is_bare = file.is_none() && !self.rows;
+        let keeps_both = !self.keep || self.keep_both.unwrap_or(is_bare);
+        let in_doubt = if keeps_both { InDoubt::KeepBoth } else { InDoubt::Ask };
         match self.replace {
-            None => Ok(Target::New { source }),
-            Some(Replace::Name) => Ok(Target::Namesakes { source }),
-            Some(Replace::File) => Ok(Target::File {
-                source: source.ok_or_else(|| refusal("replace=file needs a source", "add source=…"))?,
-            }),
+            None => Ok(Target::File { file, intent: Intent::Add(in_doubt) }),
+            Some(Replace::Name) => Ok(Target::File { file, intent: Intent::Replace }),
+            Some(Replace::File) if file.is_none() => {
+                Err(refusal("replace=file needs a source", "add source=…"))
+            }
+            Some(Replace::File) => Ok(Target::File { file, intent: Intent::Follow(in_doubt) }),
             Some(Replace::Project) if rights != Rights::All => {
                 Err(not_permitted("only a link to manage changes a project"))
             }
@@ -317,6 +332,10 @@ pub async fn store(
         Some(options) => node.store_file(file, options, id, content).await?,
         None => node.store_unchanged(file, id(0), content).await?,
     };
+    if let [first, more @ ..] = &taken.doubts[..] {
+        return Err(ApiError::in_doubt(first, more));
+    }
+
     let catalogue = if taken.tables.is_empty() { Arc::default() } else { node.catalogue().await? };
     long_work::run(move || view::added_file(&taken, &catalogue))
         .ok_or_else(|| ApiError::defect("a file was taken without a text"))

@@ -1,10 +1,11 @@
 //! The errors of all routes, and the mapping from a node's errors to HTTP statuses.
 
-use api::{Error, ErrorResponse, code};
+use api::{Candidate, Error, ErrorResponse, code};
 use axum::Json;
 use axum::extract::rejection::{BytesRejection, JsonRejection};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use catalogue::identity::Doubt;
 use node::api::{ErrorCode, RequestError};
 
 /// An [`ErrorResponse`] with its status.
@@ -15,6 +16,7 @@ pub struct ApiError {
     message: String,
     hint: String,
     received: Option<u64>,
+    candidates: Vec<Candidate>,
     /// Boxed to keep [`ApiResult`] small: few errors have a header.
     header: Option<Box<(HeaderName, HeaderValue)>>,
 }
@@ -27,7 +29,15 @@ pub type ApiResult<T> = Result<T, ApiError>;
 
 impl ApiError {
     pub fn new(status: StatusCode, code: &'static str, message: impl Into<String>) -> ApiError {
-        ApiError { status, code, message: message.into(), hint: String::new(), received: None, header: None }
+        ApiError {
+            status,
+            code,
+            message: message.into(),
+            hint: String::new(),
+            received: None,
+            candidates: Vec::new(),
+            header: None,
+        }
     }
 
     pub fn hint(self, hint: impl Into<String>) -> ApiError {
@@ -55,6 +65,31 @@ impl ApiError {
         let message = format!("this part begins with byte {first}, and only {received} bytes are here");
         ApiError { received: Some(received), ..ApiError::conflict(message) }
             .hint(format!("resume at byte {received}"))
+    }
+
+    /// The `first` text of a file may be a version of a stored one, and so may `more`.
+    pub fn in_doubt(first: &Doubt, more: &[Doubt]) -> ApiError {
+        let mut candidates = Vec::new();
+        for doubt in [first].into_iter().chain(more) {
+            candidates.extend(doubt.candidates.iter().map(|candidate| Candidate {
+                id: candidate.id,
+                name: candidate.name.clone(),
+                upload: doubt.name.clone(),
+                can_replace: doubt.can_replace(),
+            }));
+        }
+
+        let message = match more.len() {
+            0 => first.to_string(),
+            more => format!("{first}, and the same holds for {more} more in its archive"),
+        };
+        let hint = if candidates.iter().all(|candidate| candidate.can_replace) {
+            "add replace=name if it is, or keep_both=true"
+        } else {
+            "add keep_both=true, or first delete the texts that are outdated"
+        };
+        ApiError { candidates, ..ApiError::new(StatusCode::CONFLICT, code::MAY_BE_VERSION, message) }
+            .hint(hint)
     }
 
     /// The request has stopped arriving.
@@ -93,7 +128,7 @@ impl ApiError {
             self.status,
             StatusCode::REQUEST_TIMEOUT | StatusCode::CONFLICT | StatusCode::TOO_MANY_REQUESTS
         );
-        is_for_now || self.status.is_server_error()
+        is_for_now && self.code != code::MAY_BE_VERSION || self.status.is_server_error()
     }
 
     pub fn code(&self) -> &'static str {
@@ -132,14 +167,22 @@ impl From<RequestError> for ApiError {
         };
         let wait = matches!(error.code, ErrorCode::NoQuorum | ErrorCode::NotReady | ErrorCode::Busy);
         let header = wait.then(|| Box::new((header::RETRY_AFTER, HeaderValue::from_static("1"))));
-        ApiError { status, code, message: error.message, hint: error.hint, received: None, header }
+        ApiError {
+            status,
+            code,
+            message: error.message,
+            hint: error.hint,
+            received: None,
+            candidates: Vec::new(),
+            header,
+        }
     }
 }
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        let ApiError { status, code, message, hint, received, header } = self;
-        let body = ErrorResponse { error: Error { received, ..Error::new(code, message, hint) } };
+        let ApiError { status, code, message, hint, received, candidates, header } = self;
+        let body = ErrorResponse { error: Error { received, candidates, ..Error::new(code, message, hint) } };
         let mut response = (status, Json(body)).into_response();
         response.extensions_mut().insert(Reason(code));
         if let Some((name, value)) = header.map(|header| *header) {

@@ -12,6 +12,7 @@ use api::OtherVersions;
 use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
+use catalogue::identity::Doubt;
 use catalogue::reserved::{is_of_table, is_own_field};
 use catalogue::{Answer, BATCH_MAX, Container, Edit, Fields, Origin, Placement, Query, Report, Upload};
 use futures_util::stream::FuturesOrdered;
@@ -45,6 +46,8 @@ pub struct StoredFile {
     pub tables: Vec<(usize, Imported)>,
     /// Files in an archive that cannot be read, by name.
     pub refused: Vec<(String, Unreadable)>,
+    /// The texts that were not stored, because they may be versions of stored ones.
+    pub doubts: Vec<Doubt>,
     /// `None` unless the file was to replace texts.
     pub versions: Option<OtherVersions>,
     /// The number of texts that have gone to the trash.
@@ -89,12 +92,17 @@ impl Taken {
 impl StoredFile {
     fn new(placing: &Placing) -> StoredFile {
         StoredFile {
-            versions: placing.target.replace().map(|_| OtherVersions::default()),
+            versions: placing.target.may_replace().then(OtherVersions::default),
             ..StoredFile::default()
         }
     }
 
-    fn push(&mut self, Taken(text, report): Taken) {
+    fn push(&mut self, outcome: Result<Taken, Doubt>) {
+        let Taken(text, report) = match outcome {
+            Ok(taken) => taken,
+            Err(doubt) => return self.doubts.push(doubt),
+        };
+
         self.texts.push(text);
         self.trashed += report.trashed;
         if let Some(versions) = &mut self.versions {
@@ -132,7 +140,7 @@ impl NodeHandle {
         let placed = self.store_text(file.name.clone(), file.retention, id, content, about).await?;
 
         let mut taken = StoredFile::new(&file.placing);
-        taken.push(Taken::new(placed, None, None));
+        taken.push(placed.map(|placed| Taken::new(placed, None, None)));
         self.finish_file(&file, &mut taken).await?;
         Ok(taken)
     }
@@ -179,7 +187,8 @@ impl NodeHandle {
             text.into_iter().for_each(|text| storing.taken.push(text));
         }
         let Storing { mut taken, tables, .. } = storing;
-        if stored.is_ok() && taken.texts.is_empty() && taken.tables.is_empty() {
+        let is_in_doubt = !taken.doubts.is_empty();
+        if stored.is_ok() && taken.texts.is_empty() && taken.tables.is_empty() && !is_in_doubt {
             let why = taken.refused.pop().map(|(_, why)| why);
             stored = Err(why
                 .unwrap_or_else(|| Refusal::damaged("archive", "there is no text in it").into())
@@ -193,7 +202,7 @@ impl NodeHandle {
         }
 
         // The id of a deleted document cannot be reused. Another request may have been given a replacement as its own unchanged text.
-        if stored.is_err() && id(0).is_none() && file.placing.target.replace().is_none() {
+        if (stored.is_err() || is_in_doubt) && id(0).is_none() && !file.placing.target.may_replace() {
             let added = taken.texts.iter().filter(|text| !text.is_unchanged).map(|text| text.document.id);
             let added = added.chain(taken.tables.iter().map(|(_, table)| table.table));
             // Best effort: any leftovers appear in the document list.
@@ -263,7 +272,7 @@ pub(super) async fn feed<E>(
     Ok(())
 }
 
-type Sending<'a> = Pin<Box<dyn Future<Output = ServiceResult<Taken>> + Send + 'a>>;
+type Sending<'a> = Pin<Box<dyn Future<Output = ServiceResult<Result<Taken, Doubt>>> + Send + 'a>>;
 
 /// The state of storing one file's texts.
 struct Storing<'a, I> {
@@ -330,7 +339,8 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
             self.drain().await?;
         }
 
-        let number = self.taken.texts.len() + self.taken.tables.len() + self.flight.len();
+        let number =
+            self.taken.texts.len() + self.taken.tables.len() + self.taken.doubts.len() + self.flight.len();
         if self.groups.is_some() {
             match self.next().await? {
                 Some(Event::Rows(first)) => return self.take_table(part, number, first).await,
@@ -396,14 +406,15 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         };
         match self.node.store_text(part.name.clone(), file.retention, (self.id)(number), text, describe).await
         {
-            Ok(placed) => {
+            Ok(Ok(placed)) => {
                 let id = placed.document.id;
                 let read = about.into_inner().ok_or_else(unexpected_reply)?;
-                self.taken.push(taken(placed, has_column, part, read));
+                self.taken.push(Ok(taken(placed, has_column, part, read)));
                 if self.taken.texts.len() == 1 {
                     self.node.begin_rows(id, &mut self.tables).await?;
                 }
             }
+            Ok(Err(doubt)) | Err(End::InDoubt(doubt)) => self.taken.doubts.push(doubt),
             Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
             Err(End::Failed(why)) => return Err(why.into()),
             Err(End::Request(error)) => return Err(error.into()),
@@ -428,6 +439,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                 self.taken.versions.iter_mut().for_each(|versions| versions.append(table.versions.clone()));
                 self.taken.tables.push((self.taken.texts.len(), table));
             }
+            Err(End::InDoubt(doubt)) => self.taken.doubts.push(doubt),
             Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
             Err(End::Failed(why)) => return Err(why.into()),
             Err(End::Request(error)) => return Err(error.into()),
@@ -445,7 +457,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                 false => file.about(&part, &read),
             };
             let placed = node.store_text(part.name.clone(), file.retention, id, text, describe).await?;
-            Ok(taken(placed, has_column, part, read))
+            Ok(placed.map(|placed| taken(placed, has_column, part, read)))
         }));
     }
 }
@@ -484,7 +496,7 @@ fn fitting_fields(read: &Extracted) -> TextFields {
 impl NewFile {
     /// Until a text is known to be no row, it is described only by its size and by whose it is.
     fn about_unknown(&self, part: &Part, read: Option<&Extracted>) -> About {
-        let mut upload = Upload::new(Placement::New { file: None }, Fields::new());
+        let mut upload = Upload::new(Placement::ALONE, Fields::new());
         upload.bytes = self.placing.bytes_of(part);
         About { origin: read.map(|read| read.origin.clone()), details: self.details(upload) }
     }
@@ -500,6 +512,7 @@ impl NewFile {
 
 /// Why a text ended early.
 pub(super) enum End {
+    InDoubt(Doubt),
     Refused(String, Unreadable),
     Failed(Unreadable),
     Request(RequestError),

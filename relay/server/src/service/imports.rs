@@ -1,19 +1,19 @@
 //! Stores the tables of an uploaded file in row groups.
 
 use super::files::{End, NewFile};
-use super::placing::{Part, Target};
+use super::placing::Part;
 use super::{ServiceResult, defect, unexpected_reply};
 use crate::driver::NodeHandle;
 use crate::intake::{Event, Extraction, Rows};
 use base::ids::DocumentId;
 use base::limits;
-use catalogue::{Fields, Origin};
+use catalogue::{Fields, Origin, Placement, Upload};
 use local::NamePattern;
 use node::sources::TableNames;
 use node::state_machine::TextFields;
 use questions::fields::is_same_field;
 use rows::{Column, Columns, NewGroup};
-use stored::tables::{Import, Imported, NewTable, Replacing, has_single_rows};
+use stored::tables::{Import, Imported, NewTable, has_single_rows};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
@@ -23,23 +23,12 @@ pub(super) struct Groups(TableNames);
 impl Groups {
     pub fn table(&mut self, file: &NewFile, part: &Part, id: Option<DocumentId>, first: &Rows) -> NewTable {
         let placing = &file.placing;
-        let in_file = |source| part.source_in(source);
-        let replacing = match &placing.target {
-            Target::New { source } => Replacing::Nothing(source.map(in_file)),
-            // The first table of this name must not be replaced by the second.
-            Target::Namesakes { source } if part.namesakes > 0 => Replacing::Nothing(source.map(in_file)),
-            Target::Namesakes { source } => Replacing::Namesakes(source.map(in_file)),
-            Target::File { source } => Replacing::SameFile(in_file(*source)),
-            Target::Project(reading) => {
-                let namesakes = "\n".repeat(part.namesakes);
-                Replacing::Project {
-                    reading: reading.clone(),
-                    part: format!("{}{namesakes}", reading.part_of(&part.name)),
-                }
-            }
-        };
+        let Upload { mut placement, mut fields, .. } = placing.upload(part, Fields::new());
 
-        let mut fields = placing.upload(part, Fields::new()).fields;
+        // The first table of this name must not be replaced by the second.
+        if let Placement::Project { part: name, .. } = &mut placement {
+            name.push_str(&"\n".repeat(part.namesakes));
+        }
         if let Some(pattern) = &placing.name_fields {
             fields.retain(|name, field| {
                 field.origin == Origin::Typed || pattern.names().all(|other| other != name)
@@ -52,7 +41,7 @@ impl Groups {
             text_columns: first.text_columns.clone(),
             retention: file.retention,
             rights: placing.rights,
-            replacing,
+            placement,
             fields,
             id,
             bytes: placing.bytes_of(part),
@@ -102,7 +91,7 @@ impl NodeHandle {
                 }
                 Some(Event::Text(_)) => {}
                 Some(Event::End(read)) => {
-                    let mut imported = import.finish(read.origin).await?;
+                    let mut imported = import.finish(read.origin).await?.map_err(End::InDoubt)?;
                     imported.notes.splice(..0, read.notes);
                     return Ok(imported);
                 }

@@ -1,7 +1,7 @@
 //! What a client says of a file, and what follows for each text in it.
 
-use api::Replace;
 use base::ids::Hash;
+use catalogue::identity::{InDoubt, Intent};
 use catalogue::{Container, Fields, Origin, Placement, Reading, Rights, Upload, file_in_download};
 use local::NamePattern;
 use node::state_machine::TextFields;
@@ -21,12 +21,13 @@ pub struct Placing {
     pub bytes: Option<u64>,
 }
 
-/// `source` is a digest of the file's absolute path.
 #[derive(Clone, Debug)]
 pub enum Target {
-    New { source: Option<Hash> },
-    Namesakes { source: Option<Hash> },
-    File { source: Hash },
+    /// `file` is a digest of the file's absolute path.
+    File {
+        file: Option<Hash>,
+        intent: Intent,
+    },
     Project(Reading),
 }
 
@@ -40,13 +41,8 @@ pub(super) struct Part {
 }
 
 impl Target {
-    pub fn replace(&self) -> Option<Replace> {
-        match self {
-            Target::New { .. } => None,
-            Target::Namesakes { .. } => Some(Replace::Name),
-            Target::File { .. } => Some(Replace::File),
-            Target::Project(_) => Some(Replace::Project),
-        }
+    pub fn may_replace(&self) -> bool {
+        !matches!(self, Target::File { intent: Intent::Add(_), .. })
     }
 }
 
@@ -55,7 +51,7 @@ impl Placing {
     pub fn new(rights: Rights) -> Placing {
         Placing {
             rights,
-            target: Target::New { source: None },
+            target: Target::File { file: None, intent: Intent::Add(InDoubt::KeepBoth) },
             fields: TextFields::new(),
             path_fields: None,
             name_fields: None,
@@ -103,23 +99,29 @@ impl Placing {
     }
 
     fn placement(&self, part: &Part) -> Placement {
-        match &self.target {
-            Target::New { source } => Placement::New { file: source.map(|source| part.source_in(source)) },
-            Target::Namesakes { source } if !part.is_inner() => Placement::Namesake { file: *source },
-            // The texts of an archive need sources in any case, or those of one name would replace each other.
-            Target::Namesakes { source } => {
-                let file = part.source_in(source.unwrap_or(Hash::of(&[])));
-                if part.namesakes == 0 {
-                    Placement::Namesake { file: Some(file) }
-                } else {
-                    Placement::SameFile(file)
-                }
-            }
-            Target::File { source } => Placement::SameFile(part.source_in(*source)),
+        let (mut file, mut intent) = match &self.target {
+            Target::File { file, intent } => (*file, *intent),
             Target::Project(reading) => {
-                Placement::Project { reading: reading.clone(), part: reading.part_of(&part.name).to_owned() }
+                let part = reading.part_of(&part.name).to_owned();
+                return Placement::Project { reading: reading.clone(), part };
             }
+        };
+
+        // The texts of an archive need sources in any case, or those of one name would replace each other.
+        if part.is_inner() && intent == Intent::Replace {
+            file.get_or_insert(Hash::of(&[]));
         }
+
+        // Texts that arrive together are no versions of each other.
+        if part.namesakes > 0 {
+            intent = match intent {
+                Intent::Add(_) => Intent::Add(InDoubt::KeepBoth),
+                Intent::Follow(_) | Intent::Replace | Intent::ReplaceThis(_) => {
+                    Intent::Follow(InDoubt::KeepBoth)
+                }
+            };
+        }
+        Placement::File { file: file.map(|file| part.source_in(file)), intent }
     }
 }
 
@@ -134,7 +136,7 @@ impl Part {
         self.container != Container::None
     }
 
-    pub fn source_in(&self, file: Hash) -> Hash {
+    fn source_in(&self, file: Hash) -> Hash {
         match self.container {
             Container::None => file,
             Container::Archive => Hash::of(format!("{file} {} {}", self.namesakes, self.name).as_bytes()),

@@ -9,6 +9,7 @@ use crate::driver::NodeHandle;
 use crate::intake::Extraction;
 use api::OtherVersions;
 use base::ids::DocumentId;
+use catalogue::identity::Intent;
 use catalogue::reserved::is_derived;
 use catalogue::{Answer, BATCH_MAX, Edit, Query, Reading, Rights};
 use node::sources::{IMPORTING, Import, REPLACED_BY, Sources, TABLE, TableNames, own_fields};
@@ -133,9 +134,11 @@ impl NodeHandle {
 
         let rights = file.placing.rights;
         let versions = match &file.placing.target {
-            Target::New { .. } => return Ok(()),
-            Target::Namesakes { .. } => self.replace_rows(&rows, rights).await?,
-            Target::File { .. } => {
+            Target::File { intent: Intent::Add(_), .. } => return Ok(()),
+            Target::File { intent: Intent::Replace | Intent::ReplaceThis(_), .. } => {
+                self.replace_rows(&rows, rights).await?
+            }
+            Target::File { intent: Intent::Follow(_), .. } => {
                 let versions = self.replace_rows(&rows, rights).await?;
                 self.keep_originals(taken, &rows, None, rights).await?;
                 versions

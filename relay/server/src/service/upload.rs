@@ -6,6 +6,7 @@ use base::ids::{DocumentId, Hash, UploadId};
 use base::limits;
 use base::time::Duration;
 use bytes::Bytes;
+use catalogue::identity::Doubt;
 use catalogue::{Fate, Report, Rights, Upload};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{Stream, StreamExt as _};
@@ -48,7 +49,8 @@ impl NodeHandle {
         id: Option<DocumentId>,
         text: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<Document, E> {
-        Ok(self.store_text(name, retention, id, text, About::default).await?.document)
+        let placed = self.store_text(name, retention, id, text, About::default).await?;
+        Ok(placed.map_err(|_| unexpected_reply())?.document)
     }
 
     /// Like [`Self::store_document`], with its fields and its source. `about` is called before the stream begins, and after it ends.
@@ -59,7 +61,7 @@ impl NodeHandle {
         id: Option<DocumentId>,
         text: impl Stream<Item = Result<Bytes, E>>,
         about: impl Fn() -> About,
-    ) -> Result<Placed, E> {
+    ) -> Result<Result<Placed, Doubt>, E> {
         let open = Request::OpenUpload { name, retention, document: id };
         store(limits::UPLOAD_KEEP_INTERVAL, self, open, text, about).await
     }
@@ -71,7 +73,7 @@ async fn store<E: From<RequestError>>(
     open: Request,
     text: impl Stream<Item = Result<Bytes, E>>,
     about: impl Fn() -> About,
-) -> Result<Placed, E> {
+) -> Result<Result<Placed, Doubt>, E> {
     let Reply::UploadOpened { upload } = node.request(open).await? else {
         return Err(unexpected_reply().into());
     };
@@ -119,14 +121,15 @@ async fn store<E: From<RequestError>>(
     }
     let origin = origin.map(|origin| origin.counted_by(&chunker));
     let finished = node.request(Request::FinishUpload { upload, origin }).await?;
-    flight.finished = true;
+    flight.finished = !matches!(finished, Reply::InDoubt(_));
     match finished {
         Reply::Placed { document, fields, report } => {
-            Ok(Placed { document: *document, fields, report: *report })
+            Ok(Ok(Placed { document: *document, fields, report: *report }))
         }
         Reply::Document(document) => {
-            Ok(Placed { document: *document, fields: TextFields::new(), report: Report::default() })
+            Ok(Ok(Placed { document: *document, fields: TextFields::new(), report: Report::default() }))
         }
+        Reply::InDoubt(doubt) => Ok(Err(doubt)),
         _ => Err(unexpected_reply().into()),
     }
 }

@@ -260,7 +260,8 @@ async fn upload_files(
         }
         Ok(())
     })
-    .await?;
+    .await?
+    .refused_only()?;
     Ok((documents, refused))
 }
 

@@ -85,7 +85,8 @@ impl CorpusArguments {
             sent.extend(added.into_documents().iter().map(|text| text.document.id));
             Ok(())
         })
-        .await?;
+        .await?
+        .refused_only()?;
         if sent.is_empty() {
             super::reading::check_refused(&refused)?;
         }

@@ -1,18 +1,20 @@
 //! `wordraft documents`: lists, adds, prints, renames and deletes stored texts.
 
 use super::client::{self, Client};
+use super::doubts::{self, Answer, Purpose};
 use super::failure::Failure;
 use super::fields::{Fields, Place};
 use super::output::{Output, printable};
-use super::reading::{Reading, check_refused};
+use super::reading::{Reading, check_refused, left_out};
 use super::shared_options::print_warnings;
 use super::size::{counted, thousands};
 use super::text_table::{self, left, right};
+use super::upload::Unsent;
 use super::{Global, fields, input, time, upload, versions};
 use api::client::{Method, Request, Upload};
 use api::{
     AddedDocument, AddedFile, Deleted, Deletion, DescribedText, DocumentList, DocumentView, MissingChunks,
-    OtherVersions, Renaming, Replace,
+    OtherVersions, Renaming,
 };
 use base::ids::DocumentId;
 use local::Input;
@@ -43,9 +45,8 @@ enum Command {
         /// Name of the text [default: the file's name]
         #[arg(long)]
         name: Option<String>,
-        /// Let each text take the place and the fields of its earlier version
-        #[arg(long)]
-        replace: bool,
+        #[command(flatten)]
+        answer: Answer,
         #[command(flatten)]
         storing: Storing,
     },
@@ -135,13 +136,9 @@ impl Storing {
         client: &Client,
         input: &Input,
         file: Upload<'_>,
-        replace: Option<Replace>,
-        source: Option<String>,
+        place: Place,
     ) -> Result<AddedFile, api::Error> {
-        // A pipe has no source, so only its name can say what it replaces.
-        let replace =
-            if replace == Some(Replace::File) && source.is_none() { Some(Replace::Name) } else { replace };
-        self.fields.store(client, input, file, Place { replace, source, folder: self.folder_of(input) }).await
+        self.fields.store(client, input, file, Place { folder: self.folder_of(input), ..place }).await
     }
 
     /// The ids of these options.
@@ -158,8 +155,8 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let client = client::of(&global.relay)?;
     match arguments.command {
         Command::Ls { which } => list(&client, which.as_deref(), output).await,
-        Command::Add { files, name, replace, storing } => {
-            add(&client, files, name, replace, &storing, output).await
+        Command::Add { files, name, answer, storing } => {
+            add(&client, files, name, answer, &storing, output).await
         }
         Command::Restore { id } => versions::restore(&client, id, output).await,
         Command::Describe { table: Some(table), .. } => fields::take_table(&client, &table, output).await,
@@ -242,7 +239,7 @@ async fn add(
     client: &Client,
     files: Vec<PathBuf>,
     name: Option<String>,
-    replaces: bool,
+    answer: Answer,
     storing: &Storing,
     output: &mut Output,
 ) -> Result<(), Failure> {
@@ -252,7 +249,7 @@ async fn add(
     }
 
     let mut documents = Vec::with_capacity(inputs.len());
-    let end = store(client, &inputs, name, storing, replaces.then_some(Replace::Name), |document| {
+    let end = store(client, &inputs, name, storing, (Purpose::Add, answer), |document| {
         if !output.is_json() {
             let DocumentView { id, name, table, .. } = &document.document;
             match output.is_terminal() {
@@ -282,28 +279,37 @@ pub async fn store(
     inputs: &[Input],
     name: Option<String>,
     storing: &Storing,
-    replace: Option<Replace>,
+    (purpose, mut answer): (Purpose, Answer),
     mut stored: impl FnMut(AddedDocument) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    if inputs.is_empty() {
-        return Ok(());
-    }
-
     // Scripts write one file again and again, and give each text its own name.
-    let has_source = name.is_none();
-    let names = name.map_or_else(|| local::document_names(inputs), |name| vec![name]);
-    let send = async |input: &Input, file: Upload<'_>| {
-        storing.send(client, input, file, replace, input.source_id().filter(|_| has_source)).await
-    };
+    let is_named = name.is_some();
+    let mut names = name.map_or_else(|| local::document_names(inputs), |name| vec![name]);
+    let mut inputs = inputs.to_vec();
 
-    let mut others = OtherVersions::default();
-    let refused = upload::all(send, inputs, names, &storing.reading, true, |mut added| {
-        others.append(added.versions.take().unwrap_or_default());
-        added.into_documents().into_iter().try_for_each(&mut stored)
-    })
-    .await;
-    versions::report(&others);
-    check_refused(&refused?)
+    let mut refused = Vec::new();
+    while !inputs.is_empty() {
+        let send = async |input: &Input, file: Upload<'_>| {
+            storing.send(client, input, file, answer.place_of(input, purpose, is_named)).await
+        };
+        let mut others = OtherVersions::default();
+        let unsent = upload::all(send, &inputs, names.clone(), &storing.reading, true, |mut added| {
+            others.append(added.versions.take().unwrap_or_default());
+            added.into_documents().into_iter().try_for_each(&mut stored)
+        })
+        .await;
+        versions::report(&others);
+
+        let Unsent { refused: unreadable, in_doubt } = unsent?;
+        refused.extend(unreadable);
+        (inputs, names) = in_doubt.iter().map(|(at, _)| (inputs[*at].clone(), names[*at].clone())).unzip();
+        if !in_doubt.is_empty() {
+            let doubts: Vec<api::Error> = in_doubt.into_iter().map(|(_, doubt)| doubt).collect();
+            answer =
+                doubts::ask(&doubts, &inputs).await.inspect_err(|_| print_warnings(&left_out(&refused)))?;
+        }
+    }
+    check_refused(&refused)
 }
 
 async fn describe(client: &Client, which: &str, fields: &Fields, output: &mut Output) -> Result<(), Failure> {

@@ -85,7 +85,7 @@ impl From<local::Error> for Failure {
 }
 
 impl From<api::Error> for Failure {
-    fn from(error: api::Error) -> Failure {
+    fn from(mut error: api::Error) -> Failure {
         let kind = match error.status().map(|status| status.as_u16()) {
             _ if error.is_timeout() => Kind::TimedOut,
             _ if error.is_temporary() => Kind::Unavailable,
@@ -94,6 +94,10 @@ impl From<api::Error> for Failure {
             None if error.is(code::BAD_REQUEST) || error.is(code::TOO_LARGE) => Kind::Usage,
             _ => Kind::Failed,
         };
+        if error.is(code::MAY_BE_VERSION) {
+            error.hint =
+                "store it with `wordraft documents add`, and add --replace or --keep-both".to_owned();
+        }
         let code = matches!(error.cause, Cause::Relay(_)).then_some(error.code);
         Failure { code, ..Failure::new(kind, error.message).hint(error.hint) }
     }

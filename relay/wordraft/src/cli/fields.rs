@@ -64,12 +64,19 @@ impl Fields {
         file: Upload<'_>,
         place: Place,
     ) -> Result<AddedFile, api::Error> {
-        let Place { replace, source, folder } = place;
+        let Place { replace, keep_both, source, folder } = place;
         let mut path_fields = input.path_fields(input.name(), self.pattern.as_ref());
         path_fields.extend(folder.map(|folder| (GROUP.to_owned(), folder)));
         let name_fields = self.pattern.as_ref().map(ToString::to_string);
-        let details =
-            Details { replace, source, bytes: input.size(), fields: self.all(), path_fields, name_fields };
+        let details = Details {
+            replace,
+            keep_both,
+            source,
+            bytes: input.size(),
+            fields: self.all(),
+            path_fields,
+            name_fields,
+        };
         let added = client.store(file, &details).await?;
 
         if let Some(pattern) = &self.pattern {
@@ -85,6 +92,7 @@ impl Fields {
 #[derive(Default)]
 pub struct Place {
     pub replace: Option<Replace>,
+    pub keep_both: bool,
     pub source: Option<String>,
     /// Its texts' group.
     pub folder: Option<String>,

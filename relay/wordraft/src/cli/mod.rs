@@ -15,6 +15,7 @@ mod compare;
 mod corpus;
 mod count;
 mod documents;
+mod doubts;
 mod examples;
 mod failure;
 mod fields;

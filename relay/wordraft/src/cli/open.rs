@@ -2,13 +2,14 @@
 
 use super::client::Client;
 use super::documents::{self, Storing};
+use super::doubts::{Answer, Purpose};
 use super::failure::Failure;
 use super::link::Link;
 use super::output::{Output, printable};
 use super::project::{self, Project};
 use super::{Global, client, local_network, relay, signals};
 use api::client::{Request, StatusCode};
-use api::{Options, Replace, Submission};
+use api::{Options, Submission};
 use local::Input;
 use server::api::ClusterView;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -32,6 +33,7 @@ const KEEP_OPEN: &str = "Keep this window open while you work. Ctrl-C quits; you
 /// The texts are still there at the next start.
 #[derive(Debug, clap::Args)]
 #[command(mut_group("Storing", |group| group.args(Storing::ids()).requires("texts")))]
+#[command(mut_group("Answer", |group| group.conflicts_with("project")))]
 #[command(group(clap::ArgGroup::new("texts").args(["files", "project"])))]
 pub struct Arguments {
     /// Files, directories, or patterns such as 'docs/**/*.txt'
@@ -46,6 +48,8 @@ pub struct Arguments {
     /// Only print the link, including its secret
     #[arg(long)]
     no_browser: bool,
+    #[command(flatten)]
+    answer: Answer,
     #[command(flatten)]
     options: project::Options,
 }
@@ -184,7 +188,7 @@ async fn show(
         inputs,
         None,
         &arguments.options.storing,
-        Some(Replace::File),
+        (Purpose::Open, arguments.answer),
         |document| {
             match document.unchanged {
                 true => known += 1,

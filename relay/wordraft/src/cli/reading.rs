@@ -62,6 +62,10 @@ pub fn encoding(name: &str) -> Result<&'static Encoding, String> {
 }
 
 impl Reading {
+    pub fn has_rows(&self) -> bool {
+        self.rows
+    }
+
     pub fn check(&self) -> Result<(), Failure> {
         match self.parameters()[..] {
             [(option, _), .., ("as", "plain")] => {

@@ -25,8 +25,31 @@ pub trait Sending: AsyncFn(&Input, Upload<'_>) -> Result<AddedFile, api::Error> 
 
 impl<F: AsyncFn(&Input, Upload<'_>) -> Result<AddedFile, api::Error>> Sending for F {}
 
-/// Uploads the inputs under `names`, permanently or for a day, and calls `stored` in input order. Returns the
-/// unreadable files. After any other failure, no more uploads are started.
+/// The inputs that were not stored, although nothing has failed.
+#[derive(Default)]
+pub struct Unsent {
+    /// The files that the relay cannot read.
+    pub refused: Vec<RefusedFile>,
+    /// The positions of the inputs that may be versions of stored texts, each with the relay's refusal.
+    pub in_doubt: Vec<(usize, api::Error)>,
+}
+
+impl Unsent {
+    /// For commands that do not ask about versions.
+    pub fn refused_only(self) -> Result<Vec<RefusedFile>, Failure> {
+        self.in_doubt.into_iter().next().map_or(Ok(self.refused), |(_, doubt)| Err(doubt.into()))
+    }
+}
+
+/// What became of one file.
+pub enum Sent {
+    Added(Box<AddedFile>),
+    Unreadable(RefusedFile),
+    InDoubt(api::Error),
+}
+
+/// Uploads the inputs under `names`, permanently or for a day, and calls `stored` in input order. After a failure, no more uploads are
+/// started.
 pub async fn all(
     send: impl Sending,
     inputs: &[Input],
@@ -34,21 +57,24 @@ pub async fn all(
     reading: &Reading,
     keep: bool,
     mut stored: impl FnMut(AddedFile) -> Result<(), Failure>,
-) -> Result<Vec<RefusedFile>, Failure> {
+) -> Result<Unsent, Failure> {
     reading.check()?;
     inputs.iter().try_for_each(Input::check)?;
     let bar = progress::bytes("sending", inputs.iter().map(Input::size).sum());
     let failure = OnceCell::new();
     let texts = inputs.iter().zip(names).take_while(|_| failure.get().is_none());
     let uploads = texts.map(|(input, name)| one(&send, input, name, reading, keep, &bar));
-    let mut uploads = std::pin::pin!(futures_util::stream::iter(uploads).buffered(UPLOADS_AT_ONCE));
 
-    let mut refused = Vec::new();
+    // A table is compared with those that are stored already.
+    let at_once = if keep && reading.has_rows() { 1 } else { UPLOADS_AT_ONCE };
+    let mut uploads = std::pin::pin!(futures_util::stream::iter(uploads).buffered(at_once).enumerate());
+
+    let mut unsent = Unsent::default();
     let mut remarks = Vec::new();
-    while let Some(added) = uploads.next().await {
+    while let Some((at, added)) = uploads.next().await {
         let taken = match added {
-            Ok(Ok(added)) => {
-                refused.extend(added.refused.iter().cloned());
+            Ok(Sent::Added(added)) => {
+                unsent.refused.extend(added.refused.iter().cloned());
                 let texts = if added.documents.is_empty() {
                     std::slice::from_ref(&added.first)
                 } else {
@@ -60,10 +86,14 @@ pub async fn all(
                         .filter(|text| text.document.encoding_guessed || !text.notes.is_empty())
                         .cloned(),
                 );
-                stored(added)
+                stored(*added)
             }
-            Ok(Err(file)) => {
-                refused.push(file);
+            Ok(Sent::Unreadable(file)) => {
+                unsent.refused.push(file);
+                Ok(())
+            }
+            Ok(Sent::InDoubt(doubt)) => {
+                unsent.in_doubt.push((at, doubt));
                 Ok(())
             }
             Err(error) => Err(error),
@@ -75,7 +105,7 @@ pub async fn all(
 
     bar.finish_and_clear();
     remarks.iter().for_each(remark);
-    failure.get().cloned().map_or(Ok(refused), Err)
+    failure.get().cloned().map_or(Ok(unsent), Err)
 }
 
 /// Says what was guessed or left out.
@@ -84,7 +114,6 @@ pub fn remark(AddedDocument { document, notes, .. }: &AddedDocument) {
     remark_on(&document.name, guess, notes);
 }
 
-/// The inner error is that of a file which the relay cannot read.
 pub async fn one(
     send: &impl Sending,
     input: &Input,
@@ -92,7 +121,7 @@ pub async fn one(
     reading: &Reading,
     keep: bool,
     bar: &ProgressBar,
-) -> Result<Result<AddedFile, RefusedFile>, Failure> {
+) -> Result<Sent, Failure> {
     let parameters = reading.parameters().into_iter().map(|(name, value)| (name, value.to_owned()));
     let parameters = [("name", name), ("keep", keep.to_string())].into_iter().chain(parameters).collect();
     let read_failure = ReadFailure::default();
@@ -116,9 +145,10 @@ pub async fn one(
     let is_rereadable = input.size().is_some();
     let file = Upload { name: input.name(), parameters, is_rereadable, open: &open, waiting: &waiting };
     match send(input, file).await {
-        Ok(added) => Ok(Ok(added)),
+        Ok(added) => Ok(Sent::Added(Box::new(added))),
+        Err(doubt) if doubt.is(code::MAY_BE_VERSION) => Ok(Sent::InDoubt(doubt)),
         Err(api::Error { code, message, hint, .. }) if code == code::UNREADABLE_FILE => {
-            Ok(Err(RefusedFile { name: input.name().to_owned(), message, hint }))
+            Ok(Sent::Unreadable(RefusedFile { name: input.name().to_owned(), message, hint }))
         }
         Err(error) => Err(read_failure.0.get().cloned().unwrap_or_else(|| error.into())),
     }

@@ -81,11 +81,17 @@ async fn an_edited_file_replaces_its_earlier_version_which_can_be_restored() {
 
     let folder = tempfile::tempdir().unwrap();
     let essay = folder.path().join("essay.txt");
-    for word in ["draft", "corrected"] {
-        std::fs::write(&essay, word).unwrap();
-        tab.drop_files("#drop", &[&essay]).await;
-        shows(&tab, ".answers", word).await;
-    }
+    std::fs::write(&essay, "draft").unwrap();
+    tab.drop_files("#drop", &[&essay]).await;
+    shows(&tab, ".answers", "draft").await;
+
+    std::fs::write(&essay, "corrected").unwrap();
+    tab.drop_files("#drop", &[&essay]).await;
+    shows(&tab, "#version", "essay.txt may be a new version").await;
+    tab.has_no_barriers("version-question").await;
+    tab.screenshot("version-question").await;
+    tab.click("#replace-version").await;
+    shows(&tab, ".answers", "corrected").await;
     shows(&tab, "#replaced", "Replaced 1 earlier version").await;
     shows(&tab, ".side h2", "1 text").await;
 
@@ -95,4 +101,27 @@ async fn an_edited_file_replaces_its_earlier_version_which_can_be_restored() {
     tab.click("#documents .restore").await;
     let words = "document.querySelector('#frequent tbody')?.innerText";
     tab.until(&format!("{words}?.includes('draft') && !{words}.includes('corrected')"), TIMEOUT).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn one_answer_keeps_all_namesakes_of_a_drop() {
+    let relay = TestRelay::start(1).await;
+    let folder = tempfile::tempdir().unwrap();
+    let files = ["a.txt", "b.txt", "c.txt"].map(|name| folder.path().join(name));
+    files.iter().for_each(|file| std::fs::write(file, "vineyard").unwrap());
+    for name in ["a.txt", "b.txt"] {
+        relay.room().post(&format!("documents?name={name}"), "herring").await.unwrap().ok();
+    }
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+
+    for (answer, texts) in [("#cancel-version", "3 texts"), ("#keep-both", "5 texts")] {
+        tab.drop_files("#drop", &[&files[0], &files[1], &files[2]]).await;
+        shows(&tab, "#version", "Are these new versions?").await;
+        tab.click(answer).await;
+        tab.until("!document.querySelector('#version')", TIMEOUT).await;
+        shows(&tab, ".side h2", texts).await;
+    }
 }

@@ -239,6 +239,7 @@ pub async fn restore_a_row(tab: &Tab) {
     shows(tab, "#tables", "2 rows").await;
     // Its ids name the stored rows, but it is no sheet of fields.
     import(tab, &path, &table("punctual")).await;
+    tab.click("#replace-version").await;
     shows(tab, "#tables", "replaced: 1 row").await;
 
     tab.type_into(".stored > [type=search]", "second").await;

@@ -4,6 +4,7 @@ mod analysis;
 mod command_line;
 mod count_cluster;
 mod count_local;
+mod doubts;
 mod everyday;
 mod files;
 mod folders;

@@ -163,8 +163,9 @@ async fn a_new_version_keeps_unchanged_rows_and_an_earlier_one_can_be_restored()
     assert_eq!(patch(&room, "versions", json!({ "documents": [old[2]] })).await["replaced"], json!([new[3]]));
     assert_eq!(get(&room, "words?prefix=fo").await["words"][0]["word"], "fod");
 
-    // A program of 0.4.0 stores a table first, and then names its rows.
-    let third = add(&room, "", "id,text\nd,new row\na,late ferry\nb,rude crew\nc,cold fod\n").await;
+    // A table that was kept beside the first can still take its place.
+    let third =
+        add(&room, "&keep_both=true", "id,text\nd,new row\na,late ferry\nb,rude crew\nc,cold fod\n").await;
     assert_eq!(
         patch(&room, "versions", json!({ "documents": column(&third, "id") })).await["replaced"],
         json!([old[1]])

@@ -9,6 +9,8 @@ type TextFields = BTreeMap<String, String>;
 /// What a client knows of a file.
 pub struct Details {
     pub replace: Option<Replace>,
+    /// Whether it counts beside the stored texts of which it may be a version. Otherwise the relay refuses it.
+    pub keep_both: bool,
     /// The digest of its absolute path.
     pub source: Option<String>,
     /// Its size, if that is known.
@@ -32,7 +34,8 @@ impl<T: Transport> Client<T> {
 impl Details {
     fn parameters(&self) -> Vec<(&'static str, String)> {
         let json = |fields: &TextFields| serde_json::to_string(fields).expect("it has only strings");
-        let mut parameters = vec![("path_fields", json(&self.path_fields))];
+        let mut parameters =
+            vec![("path_fields", json(&self.path_fields)), ("keep_both", self.keep_both.to_string())];
         if !self.fields.is_empty() {
             parameters.push(("fields", json(&self.fields)));
         }

@@ -100,12 +100,15 @@ impl<T: Transport> Client<T> {
         }
         match added {
             // Without a cluster, nothing can be deleted.
-            Err(error) if !error.is_temporary() || error.is_timeout() => match transfer.roll_back().await {
-                Ok(()) => Err(error),
-                Err(_) => {
-                    Err(Error { message: format!("{}; a part of it may be stored", error.message), ..error })
+            Err(error) if !error.is_temporary() || error.is_timeout() => {
+                match transfer.roll_back(transfer.members_in_doubt(&error)).await {
+                    Ok(()) => Err(error),
+                    Err(_) => Err(Error {
+                        message: format!("{}; a part of it may be stored", error.message),
+                        ..error
+                    }),
                 }
-            },
+            }
             added => added,
         }
     }
@@ -185,8 +188,16 @@ impl<T: Transport> Transfer<'_, T> {
         }
     }
 
-    /// Deletes the texts of an archive that failed half-way: the next attempt would store them a second time.
-    pub async fn roll_back(&self) -> Result<(), Error> {
+    /// At least the number of an archive's texts that the `error` has refused as possible versions.
+    fn members_in_doubt(&self, error: &Error) -> usize {
+        let is_whole_file =
+            |text: &str| self.file.parameters.iter().any(|(key, name)| *key == "name" && name == text);
+        error.candidates.iter().filter(|candidate| !is_whole_file(&candidate.upload)).count()
+    }
+
+    /// Deletes the texts of an archive that failed half-way: the next attempt would store them a second time. Up to
+    /// `in_doubt` of its texts were not stored.
+    pub async fn roll_back(&self, in_doubt: usize) -> Result<(), Error> {
         for route in ["documents", "uploads"] {
             let mut missing = 0;
             for number in 0.. {
@@ -197,7 +208,8 @@ impl<T: Transport> Transfer<'_, T> {
                 };
                 missing += 1;
                 // Texts after the first are stored concurrently, so their numbers can have gaps.
-                if error.is(code::NOT_FOUND) && number > 0 && missing < limits::SMALL_TEXTS_MAX {
+                let may_follow = number > 0 || in_doubt > 0;
+                if error.is(code::NOT_FOUND) && may_follow && missing < limits::SMALL_TEXTS_MAX + in_doubt {
                     continue;
                 }
                 match error.status() {

@@ -58,16 +58,10 @@ impl<'a> Planner<'a> {
         let new = Candidate { text, fields, is_stored: self.texts.text(text.id).is_some() };
         let container = upload.container;
         let stands = match &upload.placement {
-            Placement::New { file } => self.add_alone(&new, *file),
             Placement::Table(version) => return self.table(new, version),
             Placement::Nowhere => return Ok(self.finish()),
-            _ if text.is_temporary => self.add_alone(&new, None),
-            Placement::Namesake { file } => self
-                .earlier_copy(&new, container)
-                .unwrap_or_else(|| self.replace_namesakes(&new, *file, container)),
-            Placement::SameFile(file) => self
-                .earlier_copy(&new, container)
-                .unwrap_or_else(|| self.replace_file(&new, *file, container)),
+            _ if text.is_temporary => self.replace(&new, Vec::new()),
+            Placement::File { file, intent } => self.place_file(&new, *file, *intent, container)?,
             Placement::Project { reading, part } => self.replace_part(&new, reading, part, container)?,
             Placement::HandIn { round, pupil } => self.hand_in(&new, *round, pupil)?,
         };

@@ -2,7 +2,8 @@
 
 use super::{Candidate, Plan, Planner};
 use crate::fields::Inheritance;
-use crate::{Fate, Home, Place, Refusal, Step, TableVersion};
+use crate::{Fate, Home, Refusal, Step, TableVersion};
+use base::ids::{DocumentId, Hash};
 
 impl<'a> Planner<'a> {
     pub(super) fn table(mut self, new: Candidate<'a>, version: &TableVersion) -> Result<Plan, Refusal> {
@@ -29,10 +30,12 @@ impl<'a> Planner<'a> {
         self.report.upload = Some((text, Fate::Added));
         let Some(home) = &version.home else { return Ok(self.finish()) };
         match home {
-            Home::File(Some(file)) if *self.catalogue.place_of(text) == Place::Loose => {
-                self.steps.push(Step::Place { text, place: Place::File(*file) });
+            Home::File { file, compared } => {
+                if let Some(compared) = compared {
+                    self.check_no_rival_has_appeared(&new, *file, compared)?;
+                }
+                self.record_file(text, *file);
             }
-            Home::File(_) => {}
             Home::Project { reading, part } => {
                 self.check_manages()?;
                 self.steps.push(Step::PartRead { text, part: part.clone(), reading: reading.clone() });
@@ -50,5 +53,20 @@ impl<'a> Planner<'a> {
         }
         self.report.fields_left_behind = heir.left_behind;
         Ok(self.finish())
+    }
+
+    /// Two imports that each found no table to replace would otherwise both count.
+    fn check_no_rival_has_appeared(
+        &mut self,
+        new: &Candidate<'a>,
+        file: Option<Hash>,
+        compared: &[DocumentId],
+    ) -> Result<(), Refusal> {
+        let related = self.with_name_or_file(new, file);
+        let is_rival = |id: DocumentId| self.catalogue.table(id).is_some() && self.catalogue.is_current(id);
+        if related.iter().any(|text| is_rival(text.id) && !compared.contains(&text.id)) {
+            return Err(Refusal::TableChanged);
+        }
+        Ok(())
     }
 }

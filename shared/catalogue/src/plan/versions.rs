@@ -1,148 +1,105 @@
-//! Decides which texts a new one replaces. If in doubt, both count, nothing is passed on, and the report says so.
+//! Plans the versions of texts: the steps by which one replaces others, and which of their fields it keeps.
 
 use super::{Candidate, Planner};
-use crate::fields::{Inheritance, Inherited, contradict, named};
+use crate::fields::{Inheritance, Inherited, named};
+use crate::identity::{DISTINCTIVE_WORDS_MIN, InDoubt, Intent, Rival, Subject, Verdict, decide};
 use crate::records::Place;
-use crate::reserved::{AUTHOR, is_from_folder, is_named_after_field, is_of_table};
+use crate::reserved::{AUTHOR, is_named_after_field, is_of_table};
 use crate::{Container, Fields, IndexKey, Origin, Refusal, Step, Text};
 use base::ids::{DocumentId, Hash};
-use base::paths::{are_alike, last_part};
+use base::paths::are_alike;
+
+fn subject<'a>(text: &Text<'a>, file: Option<Hash>, fields: Fields) -> Subject<'a> {
+    let is_short = text.words.is_none_or(|words| words < DISTINCTIVE_WORDS_MIN);
+    Subject { name: text.name, file, content: Some(text.content), is_short, fields }
+}
 
 /// The methods that place a candidate return the text that stands for it.
 impl<'a> Planner<'a> {
-    pub(super) fn add_alone(&mut self, new: &Candidate<'a>, file: Option<Hash>) -> DocumentId {
-        let stands = self.replace(new, Vec::new());
-        self.record_file(stands, file);
-        stands
-    }
-
-    pub(super) fn replace_namesakes(
+    pub(super) fn place_file(
         &mut self,
         new: &Candidate<'a>,
         file: Option<Hash>,
+        intent: Intent,
         container: Container,
-    ) -> DocumentId {
-        let mut rivals = self.rivals(new, file);
-        if container != Container::None {
-            self.spare_namesakes(new, &mut rivals);
+    ) -> Result<DocumentId, Refusal> {
+        // A plan that reads nothing cannot conflict.
+        let mut related = Vec::new();
+        if intent != Intent::Add(InDoubt::KeepBoth) {
+            if let Some(copy) = self.earlier_copy(new, container) {
+                return Ok(copy);
+            }
+            related = self.with_name_or_file(new, file);
+            related.extend(self.copies(new));
         }
-        self.replace_and_record(new, rivals, &[], file, container)
-    }
+        related.retain(|old| self.can_have_version(old, new));
 
-    pub(super) fn replace_file(
-        &mut self,
-        new: &Candidate<'a>,
-        file: Hash,
-        container: Container,
-    ) -> DocumentId {
-        let given = typed(&new.fields);
-        let (mut rivals, mut kept): (Vec<Text<'a>>, Vec<Text<'a>>) =
-            self.rivals(new, Some(file)).into_iter().partition(|old| {
-                self.may_be_of_file(old, new, file) && !contradict(&given, &self.catalogue.fields_of(old))
-            });
-
-        // Reports of several days share their file. Only one with exactly the given fields is certain to be meant.
-        let typed_of = |old: &Text<'_>| typed(&self.catalogue.fields_of(old));
-        let fields: Vec<Fields> = rivals.iter().map(typed_of).collect();
-        if fields.iter().any(|one| fields.iter().any(|other| contradict(one, other))) {
-            let is_meant =
-                |old: &Text<'_>| old.content == new.text.content || have_same_names(&typed_of(old), &given);
-            kept.extend(rivals.extract_if(.., |old| !is_meant(old)));
+        let rivals: Vec<Rival<'a>> = related.iter().map(|old| self.rival(old)).collect();
+        match decide(&subject(&new.text, file, new.fields.clone()), intent, &rivals) {
+            Verdict::Add { namesakes } => {
+                self.report.kept = namesakes;
+                related.clear();
+            }
+            Verdict::Succeed(earlier) => related.retain(|old| earlier.contains(&old.id)),
+            Verdict::Ask(doubt) => return Err(Refusal::InDoubt(doubt)),
         }
 
-        if container != Container::None {
-            self.spare_namesakes(new, &mut rivals);
-        }
-
-        // The same content from another folder would count once in any case. But typed fields must not reach another file's text.
-        if rivals.is_empty() {
-            // The text of an unchanged file may have been renamed.
-            let mut copies = self.at_place(Place::File(file), new);
-            copies.retain(|old| old.content == new.text.content && self.may_have_one_author(new, old));
-            copies.extend(self.copies(new));
-
-            let adds_nothing = |copy: &Text<'_>| given.keys().all(|name| named(copy.values, name).is_some());
-            copies.retain(|copy| !contradict(&given, &self.catalogue.fields_of(copy)));
-            copies.retain(|copy| *self.catalogue.place_of(copy.id) == Place::Loose || adds_nothing(copy));
-            copies.retain(|copy| self.catalogue.is_current(copy.id) && self.rights.cover(copy));
-            rivals.extend(copies.first());
-        }
-
-        self.replace_and_record(new, rivals, &kept, Some(file), container)
-    }
-
-    /// The file of a loose text is not known, so it is taken for this one, once.
-    fn may_be_of_file(&self, old: &Text<'_>, new: &Candidate<'_>, file: Hash) -> bool {
-        match self.catalogue.place_of(old.id) {
-            Place::Loose => true,
-            Place::File(known) => *known == file,
-            Place::Project { .. } => is_from_folder(&new.text),
-            Place::HandIn { .. } => false,
-        }
-    }
-
-    fn replace_and_record(
-        &mut self,
-        new: &Candidate<'a>,
-        rivals: Vec<Text<'a>>,
-        kept: &[Text<'a>],
-        file: Option<Hash>,
-        container: Container,
-    ) -> DocumentId {
-        let stands = self.replace_if_certain(new, rivals);
-        if stands == new.text.id {
-            self.report.kept.extend(kept.iter().map(|old| old.id));
-        }
+        related.sort_by_key(|old| old.id);
+        related.dedup_by_key(|old| old.id);
+        let stands = self.replace(new, related);
 
         // A text that a download only repeats has come from somewhere else.
         if stands == new.text.id || container != Container::Download {
             self.record_file(stands, file);
         }
-        stands
+        Ok(stands)
     }
 
-    /// An archive can have several texts of one name, so one of them does not replace several.
-    fn spare_namesakes(&mut self, new: &Candidate<'a>, rivals: &mut Vec<Text<'a>>) {
-        if rivals.iter().any(|old| old.content != rivals[0].content) {
-            let others: Vec<Text<'a>> =
-                rivals.extract_if(.., |old| old.content != new.text.content).collect();
-            if rivals.is_empty() {
-                self.report.kept.extend(others.iter().map(|old| old.id));
-            }
+    fn rival(&self, text: &Text<'a>) -> Rival<'a> {
+        Rival {
+            id: text.id,
+            subject: subject(text, self.catalogue.place_of(text.id).file(), self.catalogue.fields_of(text)),
+            added_at: text.added_at,
+            may_replace: self.rights.cover(text),
+            shares_rows: false,
         }
     }
 
-    /// An unchanged text stays with the file that it came from first.
-    fn record_file(&mut self, text: DocumentId, file: Option<Hash>) {
-        let belongs_elsewhere =
-            |id: &DocumentId| matches!(self.catalogue.place_of(*id), Place::Project { .. });
+    /// A source takes over the place of its latest upload, as when its folder has moved. Only its project moves a project's text.
+    pub(super) fn record_file(&mut self, text: DocumentId, file: Option<Hash>) {
+        let is_of_project = |id: &DocumentId| self.catalogue.place_of(*id).path().is_some();
         if let Some(file) = file
-            && *self.catalogue.place_of(text) == Place::Loose
-            && !self.report.replaced.iter().any(belongs_elsewhere)
+            && self.catalogue.place_of(text).file() != Some(file)
+            && !self.report.replaced.iter().chain([&text]).any(is_of_project)
         {
             self.steps.push(Step::Place { text, place: Place::File(file) });
         }
     }
 
-    /// The current texts of the candidate's name or file that it could be a version of.
-    fn rivals(&mut self, new: &Candidate<'a>, file: Option<Hash>) -> Vec<Text<'a>> {
-        let mut rivals = self.indexed(IndexKey::of_name(new.text.name), new);
-        rivals.retain(|old| old.name == new.text.name);
+    /// The texts and tables with the candidate's name, and the latest ones from its file.
+    pub(super) fn with_name_or_file(&mut self, new: &Candidate<'a>, file: Option<Hash>) -> Vec<Text<'a>> {
+        let mut found = self.indexed(IndexKey::of_name(new.text.name), new);
+        found.retain(|old| old.name == new.text.name);
         if let Some(file) = file {
-            // Its folders may differ from last time. But whoever has renamed a text may want to keep it.
-            let is_moved =
-                |old: &Text<'_>| old.name != new.text.name && last_part(old.name) == last_part(new.text.name);
-            rivals.extend(self.at_place(Place::File(file), new).into_iter().filter(is_moved));
+            let of_file = self.at_place(Place::File(file), new);
+            found.extend(of_file.into_iter().filter(|old| old.name != new.text.name));
         }
+        found
+    }
 
-        // Only its pupil replaces a hand-in.
-        rivals.retain(|old| {
-            self.catalogue.is_current(old.id)
-                && !self.is_row(old)
-                && !matches!(self.catalogue.place_of(old.id), Place::HandIn { .. })
-                && self.may_have_one_author(new, old)
-        });
-        rivals
+    /// Whether the candidate could be the next version of an `old` text. Only its pupil replaces a hand-in.
+    fn can_have_version(&self, old: &Text<'_>, new: &Candidate<'_>) -> bool {
+        self.catalogue.is_current(old.id)
+            && !self.is_row(old)
+            && !matches!(self.catalogue.place_of(old.id), Place::HandIn { .. })
+            && self.may_have_one_author(new, old)
+    }
+
+    /// The current texts of a stored candidate's name that it could be a version of.
+    fn namesakes(&mut self, new: &Candidate<'a>) -> Vec<Text<'a>> {
+        let mut namesakes = self.with_name_or_file(new, None);
+        namesakes.retain(|old| self.can_have_version(old, new));
+        namesakes
     }
 
     /// Rows are replaced with their table. Only a text that an earlier release has stored can be one without saying so.
@@ -181,7 +138,7 @@ impl<'a> Planner<'a> {
     }
 
     /// A stored text that a download only repeats, and that has been corrected since or was handed in.
-    pub(super) fn earlier_copy(&mut self, new: &Candidate<'a>, container: Container) -> Option<DocumentId> {
+    fn earlier_copy(&mut self, new: &Candidate<'a>, container: Container) -> Option<DocumentId> {
         if container != Container::Download || new.is_stored {
             return None;
         }
@@ -287,7 +244,7 @@ impl<'a> Planner<'a> {
                 self.restore(text);
             } else if !text.is_temporary && !self.is_row(&text) && !is_handed_in {
                 let new = Candidate { text, fields: self.catalogue.fields_of(&text), is_stored: true };
-                let mut rivals = self.rivals(&new, None);
+                let mut rivals = self.namesakes(&new);
                 rivals.retain(|old| !ids.contains(&old.id) && !self.report.replaced.contains(&old.id));
                 self.replace_if_certain(&new, rivals);
             }
@@ -308,7 +265,7 @@ impl<'a> Planner<'a> {
         // A copy of the current version would go on counting.
         let counted =
             Candidate { text: current, fields: self.catalogue.fields_of(&current), is_stored: true };
-        let mut retired = self.rivals(&counted, None);
+        let mut retired = self.namesakes(&counted);
         retired.retain(|copy| copy.content == current.content && self.rights.cover(copy));
         retired.push(current);
         for old in retired {
@@ -331,8 +288,4 @@ fn typed(fields: &Fields) -> Fields {
     let mut typed = fields.clone();
     typed.retain(|_, field| field.origin != Origin::Read);
     typed
-}
-
-fn have_same_names(one: &Fields, other: &Fields) -> bool {
-    one.len() == other.len() && one.keys().all(|name| named(other, name).is_some())
 }

@@ -80,7 +80,8 @@ fn fields_of_unknown_origin_are_passed_on_with_a_report() {
     store(&mut room, "a.txt", "old", &[("year", "1999")]);
     room.convert();
 
-    let report = room.upload("a.txt", "new", Placement::Namesake { file: None }, Fields::new());
+    let report =
+        room.upload("a.txt", "new", Placement::File { file: None, intent: Intent::Replace }, Fields::new());
     assert_eq!(report.guessed_fields, ["year"]);
     assert_eq!(room.counted(), ["a.txt: new year=1999"]);
 }

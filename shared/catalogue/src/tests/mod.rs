@@ -1,10 +1,12 @@
 //! A room in memory, in which each request is planned and applied at once.
 
 mod conversion;
+mod doubts;
 mod projects;
 mod rounds;
 mod versions;
 
+use crate::identity::{Evidence, InDoubt, Intent};
 use crate::reserved::is_own_field;
 use crate::*;
 use base::ids::{DocumentId, Hash, NodeId};
@@ -28,6 +30,7 @@ impl Stored {
             name: &self.name,
             content: Hash::of(self.words.as_bytes()),
             bytes: self.words.len() as u64,
+            words: Some(self.words.split_whitespace().count() as u64),
             added_at: self.added_at,
             is_temporary: false,
             by: self.by.as_ref().map(|(id, name)| Person { id: *id, name }),
@@ -199,9 +202,21 @@ impl Room {
         self.commit(planned).unwrap()
     }
 
+    /// The words of each stored text that an upload is asked about, with the evidence.
+    fn asked(&mut self, name: &str, words: &str, placement: Placement) -> Vec<(String, Evidence)> {
+        match self.plan(name, words, &Upload::new(placement, Fields::new())) {
+            Err(Refusal::InDoubt(doubt)) => doubt
+                .candidates
+                .iter()
+                .map(|old| (self.shelf.texts[&old.id].words.clone(), old.evidence))
+                .collect(),
+            planned => planned.map(|_| Vec::new()).unwrap(),
+        }
+    }
+
     /// Uploads a text of a room's download, with the fields that it had there.
     fn restore(&mut self, name: &str, words: &str, fields: &[(&str, &str)]) -> Report {
-        let placement = Placement::Namesake { file: Some(file_in_download(name, 0)) };
+        let placement = Placement::File { file: Some(file_in_download(name, 0)), intent: Intent::Replace };
         let container = Container::of(&format!("{name}.zip"), name);
         let upload = Upload { container, ..Upload::new(placement, Origin::Unknown.of(values(fields))) };
         let planned = self.plan(name, words, &upload).unwrap();
@@ -210,7 +225,10 @@ impl Room {
 
     /// Uploads a text that replaces its namesakes.
     fn add(&mut self, name: &str, words: &str) -> DocumentId {
-        self.upload(name, words, Placement::Namesake { file: None }, Fields::new()).upload.unwrap().0
+        self.upload(name, words, Placement::File { file: None, intent: Intent::Replace }, Fields::new())
+            .upload
+            .unwrap()
+            .0
     }
 
     fn edit(&mut self, edit: Edit) -> Result<Report, Refusal> {

@@ -211,18 +211,6 @@ fn a_replacement_by_name_becomes_a_version_of_the_projects_text() {
 }
 
 #[test]
-fn below_the_level_a_project_replaces_its_own_texts() {
-    let mut room = Room::of_earlier_level();
-    room.member.1 = reserved::FOLDER.to_owned();
-    let (id, text) = room.new_text("a", "ants");
-    room.shelf.texts.insert(id, text);
-    room.convert();
-
-    room.upload("a", "more ants", Placement::SameFile(Hash::of(b"/a")), Fields::new());
-    assert_eq!(room.counted(), ["a: more ants"]);
-}
-
-#[test]
 fn the_trash_lists_all_versions_of_a_renamed_file_under_its_last_name() {
     let mut room = coded_project();
     follow(&mut room, &[("a", "ants"), ("b", "wasps")]);

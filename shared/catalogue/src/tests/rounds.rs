@@ -64,7 +64,10 @@ fn no_field_or_upload_puts_a_text_into_a_round() {
     let (hers, _) = hand_in(&mut room, 1, "Ada", "hers").unwrap().upload.unwrap();
 
     let fields = typed(&[("round", "Monday"), ("author", "Ada"), (reserved::HAND_IN, "1 1")]);
-    let (id, _) = room.upload("essay", "forged", Placement::Namesake { file: None }, fields).upload.unwrap();
+    let (id, _) = room
+        .upload("essay", "forged", Placement::File { file: None, intent: Intent::Replace }, fields)
+        .upload
+        .unwrap();
     room.set(id, &[(reserved::HAND_IN, "1 1")]);
     room.set(id, &[(reserved::REPLACED_BY, &hers.to_string())]);
     assert_eq!(reserved::round_of(&room.shelf.texts[&id].values), None);

@@ -1,9 +1,9 @@
 use super::*;
 
-const BY_NAME: Placement = Placement::Namesake { file: None };
+const BY_NAME: Placement = Placement::File { file: None, intent: Intent::Replace };
 
 fn file(path: &str) -> Placement {
-    Placement::SameFile(Hash::of(path.as_bytes()))
+    Placement::File { file: Some(Hash::of(path.as_bytes())), intent: Intent::Follow(InDoubt::Ask) }
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn an_unchanged_text_keeps_its_id() {
 fn an_upload_without_replace_gets_its_own_id_and_retires_nothing() {
     let mut room = Room::new();
     room.add("a.txt", "same");
-    let report = room.upload("a.txt", "same", Placement::New { file: None }, Fields::new());
+    let report = room.upload("a.txt", "same", Placement::ALONE, Fields::new());
     assert_eq!(room.counted().len(), 2);
 
     room.delete(report.upload.unwrap().0);
@@ -84,8 +84,10 @@ fn a_file_whose_given_fields_contradict_its_own_replaces_nothing() {
     room.upload("report.txt", "hail", file("/report.txt"), typed(&[("day", "Monday")]));
     assert_eq!(room.counted(), ["report.txt: hail day=Monday", "report.txt: sun day=Tuesday"]);
 
-    let report = room.upload("report.txt", "fog", file("/report.txt"), Fields::new());
-    assert_eq!((report.replaced.len(), report.kept.len()), (0, 2));
+    assert_eq!(room.asked("report.txt", "fog", file("/report.txt")).len(), 2);
+    let both =
+        Placement::File { file: Some(Hash::of(b"/report.txt")), intent: Intent::Follow(InDoubt::KeepBoth) };
+    assert_eq!(room.upload("report.txt", "fog", both, Fields::new()).replaced, []);
     let report = room.upload("report.txt", "mist", file("/report.txt"), Fields::new());
     assert_eq!(room.words_of(&report.replaced), ["fog"]);
 }
@@ -110,26 +112,14 @@ fn a_download_replaces_the_text_of_an_earlier_download() {
 }
 
 #[test]
-fn a_replacement_by_name_replaces_the_texts_of_all_files_but_takes_the_fields_of_none() {
+fn a_replacement_takes_only_the_text_of_its_own_file() {
     let mut room = Room::new();
     room.upload("notes", "north", file("/north/notes"), typed(&[("site", "N")]));
     room.upload("notes", "south", file("/south/notes"), typed(&[("site", "S")]));
 
-    let by_name = Placement::Namesake { file: Some(Hash::of(b"/north/notes")) };
-    let report = room.upload("notes", "later", by_name, Fields::new());
-    assert_eq!(room.words_of(&report.replaced), ["north", "south"]);
-    assert_eq!(report.fields_left_behind, ["site"]);
-    assert_eq!(room.counted(), ["notes: later"]);
-}
-
-#[test]
-fn a_replacement_by_name_ignores_an_equal_text_that_was_renamed() {
-    let by_name = || Placement::Namesake { file: Some(Hash::of(b"/out.txt")) };
-    let mut room = Room::new();
-    let (id, _) = room.upload("out.txt", "rain", by_name(), Fields::new()).upload.unwrap();
-    room.shelf.rename(id, "Monday");
-    room.upload("out.txt", "rain", by_name(), Fields::new());
-    assert_eq!(room.counted(), ["Monday: rain", "out.txt: rain"]);
+    let replacing = Placement::File { file: Some(Hash::of(b"/north/notes")), intent: Intent::Replace };
+    room.upload("notes", "later", replacing, Fields::new());
+    assert_eq!(room.counted(), ["notes: later site=N", "notes: south site=S"]);
 }
 
 #[test]
@@ -229,8 +219,7 @@ fn a_text_that_a_person_has_renamed_is_not_replaced_by_its_file() {
     room.upload("out.txt", "rain", file("/out.txt"), Fields::new());
     assert_eq!(room.counted(), ["Monday: rain"]);
 
-    room.upload("out.txt", "sun", file("/out.txt"), Fields::new());
-    assert_eq!(room.counted(), ["Monday: rain", "out.txt: sun"]);
+    assert_eq!(room.asked("out.txt", "sun", file("/out.txt")), [("rain".to_owned(), Evidence::SameFile)]);
 }
 
 #[test]

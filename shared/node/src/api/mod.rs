@@ -190,7 +190,7 @@ pub enum Request {
     /// Answered with [`Reply::TextsVersion`]. Like the lists of texts, it reflects every acknowledged change.
     GetTextsVersion,
     /// Says which text an open upload replaces, and which fields it has. [`Request::FinishUpload`] then makes all that one change, and
-    /// is answered with [`Reply::Placed`].
+    /// is answered with [`Reply::Placed`] or [`Reply::InDoubt`].
     DescribeUpload {
         upload: UploadId,
         details: Box<catalogue::Upload>,
@@ -357,6 +357,8 @@ pub enum Reply {
         fields: TextFields,
         report: Box<catalogue::Report>,
     },
+    /// An upload was not committed, because it may be a version of a stored text. It stays open.
+    InDoubt(catalogue::identity::Doubt),
     Edited(Box<catalogue::Report>),
     Catalogue(catalogue::Answer),
     /// All texts and their fields at one moment. Two separate lists could each have one half of a replacement.

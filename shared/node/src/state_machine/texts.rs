@@ -37,6 +37,7 @@ impl Document {
             name: &self.name,
             content: content_of(&self.blocks),
             bytes: self.bytes,
+            words: self.origin.as_ref().and_then(|origin| origin.words_by_space),
             added_at: self.added_at,
             is_temporary: self.expires_at.is_some(),
             by: self.by.as_ref().map(|by| Person { id: by.id, name: &by.name }),

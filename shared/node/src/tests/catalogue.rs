@@ -14,6 +14,7 @@ use crate::wire::invitation::Permission;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};
 use base::time::Duration;
 use bytes::Bytes;
+use catalogue::identity::Intent;
 use catalogue::reserved::{REPLACED_BY, has_successor, is_own_field};
 use catalogue::{Answer, Edit, Fate, Origin, Placement, Pupil, Query, Reading, Rights, RoundKey, Upload};
 
@@ -22,7 +23,7 @@ pub(super) const MINUTE: Duration = Duration::from_secs(60);
 
 fn by_name(fields: &[(&str, &str)]) -> Upload {
     let values = fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-    Upload::new(Placement::Namesake { file: None }, Origin::Typed.of(values.collect()))
+    Upload::new(Placement::File { file: None, intent: Intent::Replace }, Origin::Typed.of(values.collect()))
 }
 
 fn of_project(path: &str, words: &[u8]) -> Upload {

@@ -201,7 +201,7 @@ fn a_table_that_replaces_another_inherits_its_typed_fields() {
 
     Pairing::inherit(&mut new, &old.table, &mut Tally::default());
     assert_eq!([copy, heir].map(|row| new.fields_of(row)["code"].clone()), ["own", "c1"]);
-    Pairing::supersede(&mut old.table, &new, &mut Tally::default());
+    Pairing::supersede(&mut old.table, &new, Leaving::UnlessMost, &mut Tally::default());
     assert_eq!(old.table.retirement(old.row(1)), Some(Retired::Replaced(new.id_of(heir))));
     assert_eq!(old.counted(), ["2 b code=c2 who=bob"]);
 }

@@ -12,16 +12,16 @@ use node::api::{ErrorCode, ListedTable, RequestError, TableListing};
 use node::state_machine::{FIELDS_MAX, Retention, TextFields};
 use questions::fields::is_same_field;
 use questions::row_groups::Standing;
-use rows::{Pairing, Retired, RowEdit, Table, Tally, is_in_table};
+use rows::{Leaving, Pairing, Retired, RowEdit, Table, Tally, is_in_table};
 use std::collections::BTreeSet;
 
 /// What a change does to the rows that count.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Effect {
-    SameRows,
-    OtherRows,
+    Keeps,
+    Changes,
     /// No result may show the words of the rows that are gone.
-    LostRows,
+    Loses,
 }
 
 /// Commits what `change` makes of a table, and returns its result. `None` if there is no such table.
@@ -61,8 +61,8 @@ pub(super) async fn change_table<C: Cluster, T>(
             home: None,
             fields: Fields::new(),
             origin: None,
-            has_other_rows: effect != Effect::SameRows,
-            has_lost_rows: effect == Effect::LostRows,
+            has_other_rows: effect != Effect::Keeps,
+            has_lost_rows: effect == Effect::Loses,
         };
         if writer.commit(tables, draft).await?.is_some() {
             return Ok(result);
@@ -102,7 +102,7 @@ pub async fn tidy<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult
             Ok(())
         };
         // One table that cannot be written must not hold up the others.
-        outcome = change_table(cluster, cache, (id, Rights::All, Effect::SameRows), expire)
+        outcome = change_table(cluster, cache, (id, Rights::All, Effect::Keeps), expire)
             .await
             .map(drop)
             .and(outcome);
@@ -120,7 +120,7 @@ pub async fn delete_rows<C: Cluster>(
 ) -> ServiceResult<()> {
     let edits: Vec<_> =
         rows.iter().map(|row| (*row, RowEdit { is_deleted: true, ..RowEdit::default() })).collect();
-    let effect = if keeps_results { Effect::OtherRows } else { Effect::LostRows };
+    let effect = if keeps_results { Effect::Changes } else { Effect::Loses };
     change_table(cluster, cache, (table, Rights::All, effect), |_, table| Ok(table.fold(&edits)))
         .await
         .map(drop)
@@ -151,9 +151,7 @@ pub async fn describe_rows<C: Cluster>(
     };
 
     for _ in 0..ATTEMPTS_MAX {
-        if change_table(cluster, cache, (table, Rights::All, Effect::SameRows), describe).await?
-            != Some(false)
-        {
+        if change_table(cluster, cache, (table, Rights::All, Effect::Keeps), describe).await? != Some(false) {
             return Ok(());
         }
     }
@@ -199,36 +197,31 @@ fn check_number_of_fields(table: &Table) -> ServiceResult<()> {
 pub(super) async fn supersede<C: Cluster>(
     cluster: &C,
     cache: &ColumnCache,
-    old: DocumentId,
-    new: DocumentId,
-    rights: Rights,
+    [old, new]: [DocumentId; 2],
+    (rights, leaving): (Rights, Leaving),
     tally: &mut Tally,
 ) -> ServiceResult<()> {
-    let other = |tables: &Tables, id: DocumentId| {
-        tables.position(id).map(|at| tables.rows.tables()[at].table.clone())
-    };
-
     // The fields go first. If the second commit is lost, both tables count and nothing is missing.
     let inherit = |tables: &Tables, table: &mut Table| {
         tables.check_readable(old)?;
         let mut tally = Tally::default();
-        if let Some(old) = other(tables, old) {
-            Pairing::inherit(table, &old, &mut tally);
+        if let Some(old) = tables.table(old) {
+            Pairing::inherit(table, old, &mut tally);
         }
         Ok(tally)
     };
-    let inherited = change_table(cluster, cache, (new, rights, Effect::SameRows), inherit).await?;
+    let inherited = change_table(cluster, cache, (new, rights, Effect::Keeps), inherit).await?;
     tally.add(inherited.unwrap_or_default());
 
     let retire = |tables: &Tables, table: &mut Table| {
         tables.check_readable(new)?;
         let mut tally = Tally::default();
-        if let Some(new) = other(tables, new) {
-            Pairing::supersede(table, &new, &mut tally);
+        if let Some(new) = tables.table(new) {
+            Pairing::supersede(table, new, leaving, &mut tally);
         }
         Ok(tally)
     };
-    let retired = change_table(cluster, cache, (old, rights, Effect::OtherRows), retire).await?;
+    let retired = change_table(cluster, cache, (old, rights, Effect::Changes), retire).await?;
     tally.add(retired.unwrap_or_default());
     Ok(())
 }
@@ -268,7 +261,7 @@ pub async fn make_current<C: Cluster>(
         let rivals: Vec<DocumentId> =
             tables.stored.iter().filter(is_rival).map(|other| other.text.id).collect();
         for rival in rivals {
-            supersede(cluster, cache, rival, id, rights, &mut tally).await?;
+            supersede(cluster, cache, [rival, id], (rights, Leaving::UnlessMost), &mut tally).await?;
         }
     }
     Ok(versions_of(tally))
@@ -287,7 +280,7 @@ async fn restore<C: Cluster>(
         Ok(table.restore(&rows).into_iter().map(|row| table.id_of(row)).collect::<Vec<_>>())
     };
     let mut replaced =
-        change_table(cluster, cache, (id, rights, Effect::OtherRows), restore).await?.unwrap_or_default();
+        change_table(cluster, cache, (id, rights, Effect::Changes), restore).await?.unwrap_or_default();
 
     let others: Vec<DocumentId> =
         tables.stored.iter().map(|other| other.text.id).filter(|other| *other != id).collect();
@@ -307,7 +300,7 @@ async fn restore<C: Cluster>(
             }
             Ok(())
         };
-        change_table(cluster, cache, (other, rights, Effect::OtherRows), retire).await?;
+        change_table(cluster, cache, (other, rights, Effect::Changes), retire).await?;
         replaced.extend(own.iter().map(|(_, current)| current));
     }
     Ok(replaced)

@@ -6,13 +6,13 @@ use super::writing::{ATTEMPTS_MAX, Draft, Writer, too_large};
 use super::{ColumnCache, StoredTable, Tables, malformed};
 use crate::{Catalogue, Cluster, ServiceResult, request_error};
 use api::OtherVersions;
-use base::ids::{DocumentId, Hash};
+use base::ids::DocumentId;
 use base::limits;
 use base::paths::are_alike;
+use catalogue::identity::{Doubt, InDoubt, Intent, Verdict};
 use catalogue::reserved::is_named_after_field;
-use catalogue::{Edit, Fields, Home, Place, Reading, Rights};
+use catalogue::{Edit, Fields, Home, Place, Placement, Rights};
 use node::api::{ErrorCode, Request, RequestError};
-use node::authorship::AUTHOR;
 use node::sources::{TABLE, may_be_one_table};
 use node::state_machine::{Document, Origin, Retention, TextFields};
 use questions::fields::{is_same_field, value_of};
@@ -31,27 +31,14 @@ pub struct NewTable {
     pub text_columns: Vec<String>,
     pub retention: Retention,
     pub rights: Rights,
-    pub replacing: Replacing,
+    /// A file outside or inside a project.
+    pub placement: Placement,
     /// Those of all its rows. An empty value leaves out the column of that name.
     pub fields: Fields,
     /// The id that a new table gets. If a table has it, this is a repetition of the request that has stored that.
     pub id: Option<DocumentId>,
     /// The size of its file, if that is known.
     pub bytes: Option<u64>,
-}
-
-/// Which table a file is a version of. A hash is that of the file's absolute path.
-#[derive(Clone, Debug)]
-pub enum Replacing {
-    Nothing(Option<Hash>),
-    /// Those with the same column, and with its name or its path.
-    Namesakes(Option<Hash>),
-    /// The same, unless their fields contradict the given ones.
-    SameFile(Hash),
-    Project {
-        reading: Reading,
-        part: String,
-    },
 }
 
 #[derive(Debug)]
@@ -69,9 +56,10 @@ pub struct Import<C: Cluster> {
     cluster: C,
     cache: Arc<ColumnCache>,
     new: NewTable,
-    id: DocumentId,
-    /// Whether a table with that id was there at the start.
-    is_known: bool,
+    /// The table with which `pairing` compares the rows. Unchanged ones are not stored again.
+    base: Option<DocumentId>,
+    /// The id that the table gets if it is a new one.
+    new_id: DocumentId,
     writer: Writer<C>,
     pairing: Pairing,
     fitting: Fitting,
@@ -128,64 +116,53 @@ pub(super) fn have_same_columns(table: &StoredTable, label: &str, text_columns: 
 }
 
 impl NewTable {
-    /// The tables that it replaces, the likeliest first.
-    fn earlier_tables(&self, tables: &Tables) -> Vec<DocumentId> {
-        let (file, needs_same_fields) = match &self.replacing {
-            Replacing::Nothing(_) => return Vec::new(),
-            Replacing::Namesakes(file) => (*file, false),
-            Replacing::SameFile(file) => (Some(*file), true),
-            Replacing::Project { .. } => {
-                let at_place =
-                    tables.stored.iter().filter(|table| Some(&table.listed.place) == self.place().as_ref());
-                return at_place.map(|table| table.text.id).take(1).collect();
-            }
+    /// The table that it probably replaces, judging by its name and its place alone.
+    fn likely_base(&self, tables: &Tables) -> Option<DocumentId> {
+        let Placement::File { file, intent } = self.placement else {
+            let at_place = |table: &&StoredTable| Some(&table.listed.place) == self.place().as_ref();
+            return tables.stored.iter().find(at_place).map(|table| table.text.id);
         };
 
-        let mut found = Vec::new();
-        for (table, source) in tables.stored.iter().zip(tables.rows.tables()) {
-            let (is_same_file, is_other_file) = match (&table.listed.place, file) {
-                (Place::File(own), Some(file)) => (*own == file, *own != file),
-                (Place::Project { .. } | Place::HandIn { .. }, _) => continue,
-                _ => (false, false),
-            };
-            let is_namesake = table.text.name == self.name && !(needs_same_fields && is_other_file)
-                || !is_other_file && are_alike(&table.text.name, &self.name);
-            let contradicts = |(name, given): (&String, &catalogue::Field)| {
-                (needs_same_fields || is_same_field(name, AUTHOR))
-                    && value_of(&source.table.fields, name).is_some_and(|own| *own != given.value)
-            };
-
-            if (is_same_file || is_namesake)
-                && have_same_columns(table, &self.label, &self.text_columns)
-                && table.text.expires_at.is_none()
-                && self.rights.cover_member(table.text.by.as_ref().map(|by| by.id))
-                && !self.fields.iter().any(contradicts)
-            {
-                found.push((is_same_file, table.text.name == self.name, table.text.added_at, table.text.id));
-            }
+        // A mere namesake is replaced only if no other table turns out to have the file's rows.
+        let intent = match intent {
+            Intent::Add(_) => return self.id.filter(|id| tables.position(*id).is_some()),
+            Intent::Replace => Intent::Follow(InDoubt::Ask),
+            Intent::Follow(_) | Intent::ReplaceThis(_) => intent,
+        };
+        match self.verdict(tables, (file, intent), None) {
+            Verdict::Succeed(earlier) => earlier.first().copied(),
+            Verdict::Ask(doubt) if doubt.can_replace() => Some(doubt.candidates[0].id),
+            Verdict::Ask(_) | Verdict::Add { .. } => None,
         }
-        found.sort_unstable();
-        found.into_iter().rev().map(|(.., id)| id).collect()
     }
 
     /// Fails if a table that it may replace or repeat cannot be read. Otherwise the rows would be added a second time.
     fn check_readable(&self, tables: &Tables) -> ServiceResult<()> {
-        let replaces = !matches!(self.replacing, Replacing::Nothing(_));
-        let may_be_meant =
-            |table: &&Document| Some(table.id) == self.id || replaces && are_alike(&table.name, &self.name);
+        let may_replace = self.intent() != Some(Intent::Add(InDoubt::KeepBoth));
+        let may_be_meant = |table: &&Document| {
+            Some(table.id) == self.id || may_replace && are_alike(&table.name, &self.name)
+        };
         tables.unreadable.iter().find(may_be_meant).map_or(Ok(()), |table| tables.check_readable(table.id))
     }
 
+    /// A project has none.
+    fn intent(&self) -> Option<Intent> {
+        if let Placement::File { intent, .. } = self.placement { Some(intent) } else { None }
+    }
+
     fn place(&self) -> Option<Place> {
-        let Replacing::Project { reading, part } = &self.replacing else { return None };
+        let Placement::Project { reading, part } = &self.placement else { return None };
         Some(Place::Project { path: reading.path.clone(), part: part.clone() })
     }
 
-    fn home(&self) -> Home {
-        match self.replacing.clone() {
-            Replacing::Nothing(file) | Replacing::Namesakes(file) => Home::File(file),
-            Replacing::SameFile(file) => Home::File(Some(file)),
-            Replacing::Project { reading, part } => Home::Project { reading, part },
+    fn home(&self, tables: &Tables) -> Option<Home> {
+        match self.placement.clone() {
+            Placement::File { file, intent: Intent::Add(InDoubt::KeepBoth) } => {
+                Some(Home::File { file, compared: None })
+            }
+            Placement::File { file, .. } => Some(Home::File { file, compared: Some(tables.ids()) }),
+            Placement::Project { reading, part } => Some(Home::Project { reading, part }),
+            Placement::HandIn { .. } | Placement::Table(_) | Placement::Nowhere => None,
         }
     }
 }
@@ -202,7 +179,7 @@ impl<C: Cluster> Import<C> {
     pub async fn begin(cluster: C, cache: Arc<ColumnCache>, mut new: NewTable) -> ServiceResult<Import<C>> {
         // What it replaced would expire with it, or its rows would be kept for good.
         if new.retention != Retention::Keep {
-            new.replacing = Replacing::Nothing(None);
+            new.placement = Placement::ALONE;
         }
 
         let left_out =
@@ -215,25 +192,25 @@ impl<C: Cluster> Import<C> {
         let place = new.place();
         let trashed =
             catalogue.tables.trashed.iter().find(|(_, own)| Some(own) == place.as_ref()).map(|(id, _)| *id);
-        let mut earlier = new.earlier_tables(&catalogue.tables);
-        if let Some(id) = trashed.filter(|_| earlier.is_empty()) {
+        let mut base = new.likely_base(&catalogue.tables);
+        if let Some(id) = trashed.filter(|_| base.is_none()) {
             cluster
                 .send(Request::Edit { edit: Box::new(Edit::Recover(vec![id])), rights: new.rights })
                 .await?;
             catalogue = Catalogue::read(&cluster, &cache).await?;
-            earlier = vec![id];
+            base = Some(id);
         }
 
-        let id = earlier.first().copied().or(new.id).unwrap_or_else(|| cluster.new_id());
-        let known = catalogue.tables.position(id).map(|at| &catalogue.tables.rows.tables()[at].table);
-        let pairing = Pairing::new(known.unwrap_or(&Table::new(id, String::new())));
+        let new_id = new.id.unwrap_or_else(|| cluster.new_id());
+        let known = base.and_then(|id| catalogue.tables.table(id));
+        let pairing = Pairing::new(known.unwrap_or(&Table::new(new_id, String::new())));
         Ok(Import {
             writer: Writer::open(&cluster, &new.name, new.retention, new.rights, new.bytes).await?,
-            is_known: known.is_some(),
             cluster,
             cache,
             new,
-            id,
+            base,
+            new_id,
             pairing,
             fitting: Fitting::without(left_out),
             columns: Vec::new(),
@@ -264,13 +241,15 @@ impl<C: Cluster> Import<C> {
         self.writer.keep_alive()
     }
 
-    pub async fn finish(mut self, origin: Origin) -> ServiceResult<Imported> {
+    /// Commits the table, unless it may be a version of a stored one and the client wants to be asked.
+    pub async fn finish(mut self, origin: Origin) -> ServiceResult<Result<Imported, Doubt>> {
         let mut notes = std::mem::take(&mut self.fitting).finish(self.columns.iter_mut());
         let columns: Vec<Arc<Columns>> = self.columns.drain(..).map(Arc::new).collect();
+        let texts = std::mem::take(&mut self.texts);
+        let is_repeated = self.base.is_some() && matches!(self.new.intent(), Some(Intent::Add(_)));
 
         let mut outcome = None;
         let mut is_done = false;
-        let mut rivals = Vec::new();
         for _ in 0..ATTEMPTS_MAX {
             let catalogue = Catalogue::read(&self.cluster, &self.cache).await?;
             is_done = self.writer.has_won(&catalogue);
@@ -279,10 +258,23 @@ impl<C: Cluster> Import<C> {
             }
 
             // Another import may have added a table while the file was being read.
-            catalogue.tables.check_readable(self.id)?;
-            rivals = self.new.earlier_tables(&catalogue.tables);
-            let (draft, imported, tally) = self.plan(&catalogue.tables, &columns, origin.clone())?;
-            let is_repeated = self.is_known && matches!(self.new.replacing, Replacing::Nothing(_));
+            let tables = &*catalogue.tables;
+            self.base.map_or(Ok(()), |base| tables.check_readable(base))?;
+            let earlier = match self.new.placement {
+                Placement::File { file, intent }
+                    if !is_repeated && intent != Intent::Add(InDoubt::KeepBoth) =>
+                {
+                    match self.new.verdict(tables, (file, intent), Some(&|| self.pairing.likeness())) {
+                        Verdict::Add { .. } => Vec::new(),
+                        Verdict::Succeed(earlier) => earlier,
+                        Verdict::Ask(doubt) => return Ok(Err(doubt)),
+                    }
+                }
+                _ => Vec::from_iter(self.base),
+            };
+
+            let target = self.base.filter(|base| earlier.contains(base)).or(earlier.first().copied());
+            let (draft, imported, tally) = self.plan(tables, target, (&columns, &texts), origin.clone())?;
             if is_repeated && !imported.is_unchanged {
                 return Err(request_error(
                     ErrorCode::Reused,
@@ -291,57 +283,68 @@ impl<C: Cluster> Import<C> {
                 ));
             }
 
-            let appended = std::mem::take(&mut self.texts);
-            let draft = Draft { appended: &appended, ..draft };
             let report = if is_repeated {
                 Some(Default::default())
             } else {
-                self.writer.commit(&catalogue.tables, draft).await?
+                self.writer.commit(tables, draft).await?
             };
-            self.texts = appended;
-            outcome = Some((imported, tally));
+            outcome = Some((imported, tally, earlier));
             if let Some(report) = report {
                 is_done = true;
                 notes.extend(api::notes_on_fields(&[], &report.fields_left_behind));
                 break;
             }
         }
-        let (mut imported, mut tally) = outcome.filter(|_| is_done).ok_or_else(changed_meanwhile)?;
+        let (mut imported, mut tally, earlier) = outcome.filter(|_| is_done).ok_or_else(changed_meanwhile)?;
 
-        for rival in rivals.into_iter().filter(|rival| *rival != self.id) {
-            supersede(&self.cluster, &self.cache, rival, self.id, self.new.rights, &mut tally).await?;
+        for copy in earlier.into_iter().filter(|copy| *copy != imported.table && !imported.is_unchanged) {
+            let tables = [copy, imported.table];
+            supersede(&self.cluster, &self.cache, tables, (self.new.rights, Leaving::AsVersions), &mut tally)
+                .await?;
         }
         notes.extend(notes_on_typed_values(&tally));
         imported.notes = notes;
         imported.trashed = tally.trashed;
         imported.versions = versions_of(tally);
-        Ok(imported)
+        Ok(Ok(imported))
     }
 
+    /// Plans the next version of the `target`, or else a new table. The new groups have these `columns` and `texts`.
     fn plan<'a>(
         &self,
         tables: &'a Tables,
-        columns: &[Arc<Columns>],
+        target: Option<DocumentId>,
+        (mut columns, mut texts): (&[Arc<Columns>], &'a [Range<u32>]),
         origin: Origin,
     ) -> ServiceResult<(Draft<'a>, Imported, Tally)> {
-        let at = tables.position(self.id);
-        if at.is_some() != self.is_known {
+        let at = target.map(|id| tables.position(id).ok_or_else(changed_meanwhile)).transpose()?;
+        let old = at.map_or_else(
+            || Table::new(self.new_id, String::new()),
+            |at| tables.rows.tables()[at].table.clone(),
+        );
+
+        // Only the whole file may show which table it replaces. By then, even its unchanged rows are stored.
+        let is_late = target != self.base;
+        let repeated = if is_late { self.pairing.repeated_in(&old) } else { None };
+        if repeated.is_some() {
+            (columns, texts) = (&[], &[]);
+        } else if is_late && self.pairing.has_found_rows() {
             return Err(changed_meanwhile());
         }
-        let old = at
-            .map_or_else(|| Table::new(self.id, String::new()), |at| tables.rows.tables()[at].table.clone());
+
         let counted = |table: &Table| {
             table.groups.iter().map(|it| it.columns.len() - it.columns.retired.len()).sum::<usize>()
         };
         let before = counted(&old);
 
-        let leaving = match (self.new.home(), at.map(|at| &tables.stored[at].listed.place)) {
-            (Home::Project { .. }, _) => Leaving::ToTrash(tables.now),
-            (Home::File(Some(file)), Some(Place::File(own))) if file == *own => Leaving::AsVersions,
-            (Home::File(_), _) => Leaving::UnlessMost,
-        };
+        let leaving =
+            if self.new.place().is_some() { Leaving::ToTrash(tables.now) } else { Leaving::AsVersions };
         let groups = columns.iter().map(|columns| (GroupRecord::default(), columns.clone())).collect();
-        let Paired { mut table, rows, tally } = self.pairing.finish(old, groups, leaving);
+        let pairing = repeated.as_ref().unwrap_or(&self.pairing);
+        let Paired { mut table, rows, mut tally } = pairing.finish(old, groups, leaving);
+        if is_late {
+            tally.replaced = table.drop_repeated(tally.replaced);
+        }
 
         // A new value for the whole table is a later statement than what was typed for its rows.
         for (name, given) in &self.new.fields {
@@ -356,7 +359,7 @@ impl<C: Cluster> Import<C> {
             && counted(&table) == before;
         let listed = rows.iter().filter(|_| rows.len() <= limits::DOCUMENTS_MAX);
         let imported = Imported {
-            table: self.id,
+            table: table.id,
             rows: listed.map(|(row, was_stored)| (table.id_of(*row), *was_stored)).collect(),
             is_unchanged,
             versions: OtherVersions::default(),
@@ -374,9 +377,9 @@ impl<C: Cluster> Import<C> {
         let draft = Draft {
             earlier,
             table,
-            appended: &[],
+            appended: texts,
             record,
-            home: Some(self.new.home()),
+            home: self.new.home(tables),
             fields: self.new.fields.clone(),
             origin: Some(origin),
             has_other_rows: !is_unchanged,

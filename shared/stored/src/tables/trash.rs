@@ -73,7 +73,7 @@ pub async fn change_trash<C: Cluster>(
             }
             Ok(())
         };
-        let effect = if restores { Effect::OtherRows } else { Effect::SameRows };
+        let effect = if restores { Effect::Changes } else { Effect::Keeps };
         change_table(cluster, cache, (id, Rights::All, effect), change).await?;
         changed.extend(own);
     }

@@ -205,7 +205,7 @@ impl<C: Cluster> Writer<C> {
         self.is_committed
     }
 
-    /// Waits for the jobs that count the table. Fails if neither they nor another version explain the conflict.
+    /// Waits for the jobs that count the table. Fails if neither they, another version nor a new table explain the conflict.
     async fn wait_for_others(
         &mut self,
         tables: &Tables,
@@ -227,7 +227,9 @@ impl<C: Cluster> Writer<C> {
         let listed = super::Listing::read(&self.cluster).await?.tables.tables;
         let now = listed.iter().find(|listed| listed.id == table).map(|listed| listed.stored.manifest);
         let before = tables.position(table).map(|at| tables.stored[at].listed.stored.manifest);
-        if jobs.is_empty() && now == before { Err(conflict) } else { Ok(()) }
+        let known = tables.ids();
+        let has_new_table = listed.iter().any(|listed| !known.contains(&listed.id));
+        if jobs.is_empty() && now == before && !has_new_table { Err(conflict) } else { Ok(()) }
     }
 
     /// Leaves out the deleted rows, merges small groups, and stores what has changed.

@@ -20,7 +20,14 @@ pub fn files_of(list: Option<FileList>) -> Vec<InputFile> {
 }
 
 fn brought(file: File) -> InputFile {
-    InputFile { name: file.name(), blob: Ok(file.into()), encoding: None, choice: None, title: None }
+    InputFile {
+        name: file.name(),
+        blob: Ok(file.into()),
+        encoding: None,
+        choice: None,
+        title: None,
+        replaces: None,
+    }
 }
 
 /// The shell's queue. Each item is a list of files, or of entries of the file system.
@@ -79,7 +86,7 @@ impl Dropped {
                 asked(|done, failed| entry.file_with_callback_and_callback(done, failed)).await
             };
             let blob = blob.map(JsCast::unchecked_into).map_err(|thrown| text_of(&thrown));
-            files.push(InputFile { name, blob, encoding: None, choice: None, title: None });
+            files.push(InputFile { name, blob, encoding: None, choice: None, title: None, replaces: None });
         }
         files
     }

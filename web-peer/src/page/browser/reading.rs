@@ -34,13 +34,15 @@ pub struct InputFile {
     pub choice: Option<String>,
     /// The name of a pasted text. Unlike `name`, its ending does not choose a format.
     pub title: Option<String>,
+    /// The stored text from which the page has made it.
+    pub replaces: Option<base::ids::DocumentId>,
 }
 
 impl InputFile {
     /// A text that the page has in memory.
     pub fn of(name: &str, text: &[u8]) -> InputFile {
         let blob = saving::blob_of(text).ok_or_else(|| "the browser has no memory for it".to_owned());
-        InputFile { name: name.to_owned(), blob, encoding: None, choice: None, title: None }
+        InputFile { name: name.to_owned(), blob, encoding: None, choice: None, title: None, replaces: None }
     }
 }
 

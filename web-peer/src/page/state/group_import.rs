@@ -3,6 +3,7 @@
 //! Nothing of a table counts before its last step, so an import that is cancelled or interrupted leaves nothing behind.
 
 use super::controller::Controller;
+use super::doubts::{KEEP_BOTH, UNANSWERED};
 use super::model::{Action, TableProgress};
 use super::own_answers::ANSWERS_SCRIPT;
 use super::upload::{StoredText, Taken};
@@ -15,6 +16,7 @@ use bridge::answers::{FromAnswers, ToAnswers};
 use bridge::failure::{request_error, text_of};
 use bridge::files::{Choice, FromFiles, ToFiles};
 use bridge::import::{Done, Group, Step, TableFile};
+use catalogue::identity::Intent;
 use catalogue::{Fate, Report};
 use futures_channel::oneshot;
 use futures_util::future::{Either, select};
@@ -79,8 +81,10 @@ pub(super) struct GroupImport {
     /// It is taken when the import is dropped.
     storing: Option<Files>,
     cancelled: oneshot::Receiver<()>,
-    /// Tables that arrive together are no versions of each other.
+    /// The labels of the stored tables. Two that arrive together with one name are no versions of each other.
     labels: BTreeSet<String>,
+    /// The user's answer holds for all further files.
+    intent: Intent,
     progress: TableProgress,
     started_at: Option<f64>,
     reported_at: f64,
@@ -111,14 +115,39 @@ impl GroupImport {
             storing: Some(storing),
             cancelled,
             labels: BTreeSet::new(),
+            intent: UNANSWERED,
             progress: TableProgress { expected, ..TableProgress::default() },
             started_at: None,
             reported_at: 0.0,
         })
     }
 
-    /// Returns `None` if the room has to store the rows of this file one by one.
-    pub async fn file(&mut self, at: usize, file: &InputFile) -> Result<Option<Rest>, Ended> {
+    /// Imports one of the `files`, and asks if its tables may be versions. Returns `None` if the room has to store its rows one by one.
+    pub async fn file(&mut self, files: &[InputFile], at: usize) -> Result<Option<Rest>, Ended> {
+        let labels = self.labels.clone();
+        let rows = self.progress.rows;
+        loop {
+            let Some(rest) = self.read(at, &files[at]).await? else { return Ok(None) };
+            let doubts = rest.stored.iter().filter_map(|taken| match taken {
+                Taken::InDoubt { doubt, .. } => Some(doubt),
+                _ => None,
+            });
+            let doubts: Vec<_> = doubts.collect();
+            if doubts.is_empty() {
+                return Ok(Some(rest));
+            }
+
+            // Rows that the stored table has were not uploaded, so the file is read again.
+            self.controller.dispatch(Action::Importing(None));
+            self.intent =
+                self.controller.resolve(&doubts, files.len() - at - 1).await.ok_or(Ended::Cancelled)?;
+            self.labels.clone_from(&labels);
+            self.progress.rows = rows;
+            self.started_at = None;
+        }
+    }
+
+    async fn read(&mut self, at: usize, file: &InputFile) -> Result<Option<Rest>, Ended> {
         let choice = file.choice.as_deref().and_then(|choice| serde_json::from_str::<Choice>(choice).ok());
         let (Ok(blob), Some(Choice { sheet, column: Some(column), .. })) = (&file.blob, choice) else {
             return Ok(None);
@@ -170,7 +199,7 @@ impl GroupImport {
         let file = TableFile {
             name: first.name.clone(),
             text_columns: first.text_columns.clone(),
-            replaces: self.labels.insert(label.clone()),
+            intent: if self.labels.insert(label.clone()) { self.intent } else { KEEP_BOTH },
             label,
             is_manager: address::is_for_manager(),
             rows_max: rows_max(),
@@ -197,10 +226,10 @@ impl GroupImport {
         let guess =
             origin.encoding.clone().filter(|_| text.is_encoding_doubtful).map(|name| (name, text.foreign));
         let storing = self.storing.as_mut().ok_or_else(stopped)?;
-        let Done::Stored { table, is_new, notes } =
-            ask(storing, Step::Finish(origin), Attachment::None).await?
-        else {
-            return Err(stopped());
+        let (table, is_new, notes) = match ask(storing, Step::Finish(origin), Attachment::None).await? {
+            Done::Stored { table, is_new, notes } => (table, is_new, notes),
+            Done::InDoubt(doubt) => return Ok(Taken::InDoubt { doubt, file }),
+            _ => return Err(stopped()),
         };
 
         text.notes.extend(notes);

@@ -78,10 +78,7 @@ impl Hidden {
     /// The options of a request that hides these words.
     pub fn options(&self) -> Common {
         let lists: Vec<&str> = self.lists.iter().map(String::as_str).collect();
-        let mut options = Common::default();
-        options.stop_words = lists.join(",");
-        options.without = self.own_words().join(",");
-        options
+        Common { stop_words: lists.join(","), without: self.own_words().join(","), ..Common::default() }
     }
 
     pub fn remember(&self) {

@@ -8,6 +8,7 @@ pub mod count_export;
 pub mod crash;
 pub mod dates;
 pub mod deletion;
+pub mod doubts;
 pub mod fields;
 pub mod filter;
 pub mod folder;

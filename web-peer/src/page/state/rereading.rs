@@ -64,6 +64,7 @@ impl Controller {
                     encoding: Some("UTF-8".to_owned()),
                     choice: choice.clone(),
                     title: Some(text.name.clone()),
+                    replaces: Some(text.id),
                     ..InputFile::of(&format!("{}.txt", text.id), &content)
                 });
             }

@@ -52,7 +52,7 @@ pub async fn store_text(
     };
     let on_progress = move |progress: UploadProgress| on_stored.emit(progress.bytes_stored);
     let uploaded = client.upload(Attachment::Blob(text), options, on_progress).await;
-    Ok(uploaded.map_err(|error| describe(&error))?.document)
+    uploaded.map_err(|error| describe(&error))?.document().ok_or_else(|| "the text was not stored".to_owned())
 }
 
 pub async fn submit(controller: &Controller, text: DocumentId) -> Result<JobId, String> {

@@ -133,7 +133,7 @@ impl Controller {
         let mut groups = GroupImport::start(self, client, expected).await?;
         let mut reading = Reading::default();
         for (at, file) in files.iter().enumerate() {
-            let found = if let Some(mut rest) = groups.file(at, file).await? {
+            let found = if let Some(mut rest) = groups.file(files, at).await? {
                 taken.append(&mut rest.stored);
                 rest.found
             } else {

@@ -2,6 +2,7 @@
 
 use super::adding::Files;
 use super::controller::Controller;
+use super::doubts::UNANSWERED;
 use super::model::{Action, EncodingQuestion, PendingTable, Problem, Upload};
 use crate::client::Client;
 use crate::page::browser::reading::{
@@ -13,8 +14,9 @@ use base::ids::DocumentId;
 use base::limits;
 use bridge::files::RefusedFile;
 use bridge::{UploadOptions, UploadProgress, Uploaded};
+use catalogue::identity::{Doubt, Intent};
 use catalogue::reserved::{is_of_table, is_own_field};
-use catalogue::{Container, Fate, Field, Origin, Placement, Report, Upload as Details, file_in_download};
+use catalogue::{Container, Fate, Field, Origin, Placement, Report, Upload as Details};
 use futures_util::future::{AbortHandle, Abortable};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use node::api::{Request, RequestError};
@@ -47,6 +49,29 @@ pub(super) enum Taken {
     Stored(StoredText),
     Refused { why: RefusedFile, file: usize },
     Table { preview: String, file: usize },
+    InDoubt { doubt: Doubt, file: usize },
+}
+
+/// Files that were added together, and which of their texts are to be stored.
+struct Batch<'a> {
+    files: &'a [InputFile],
+    fields: &'a [TextFields],
+    intent: Intent,
+    /// After a question, only the texts that were in doubt are stored. This has their names, by the positions of their files.
+    only: Option<BTreeMap<usize, BTreeSet<String>>>,
+}
+
+impl Batch<'_> {
+    fn has_file(&self, file: usize) -> bool {
+        self.only.as_ref().is_none_or(|only| only.contains_key(&file))
+    }
+
+    fn has(&self, file: usize, found: &Found) -> bool {
+        let Some(only) = &self.only else { return true };
+        let Found::Text((text, _)) = found else { return false };
+        let name = self.files[file].title.as_ref().unwrap_or(&text.name);
+        only.get(&file).is_some_and(|names| names.contains(name))
+    }
 }
 
 /// A table has other people's texts, and a name with a year, such as `Birch 1901.txt`, suggests its own author.
@@ -55,14 +80,11 @@ fn may_be_own(file: &InputFile) -> bool {
     file.choice.is_none() && (file.title.is_some() || !has_year)
 }
 
-/// What to say of each text that was `found` in one of the files. Rows get `None`. `given` takes the place of a text's own fields.
-fn details_of(
-    files: &[InputFile],
-    at: usize,
-    given: Option<&TextFields>,
-    found: &[Found],
-) -> Vec<Option<Box<Details>>> {
+/// What to say of each text that was `found` in one of the files. Rows get `None`. Given fields take the place of a text's own.
+fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<Details>>> {
+    let files = batch.files;
     let file = &files[at];
+    let given = batch.fields.get(at);
     let mut names = BTreeMap::<&str, usize>::new();
     for text in found {
         if let Found::Text((text, _)) = text {
@@ -94,9 +116,8 @@ fn details_of(
         let container = Container::of(&file.name, &text.name);
         let is_one_of_downloads = container == Container::Download && files.len() > 1;
         let may_collide = has_namesake || names[text.name.as_str()] > 1 || is_one_of_downloads;
-        let file = Some(file_in_download(&text.name, 0)).filter(|_| container == Container::Download);
-        let placement =
-            if may_collide { Placement::New { file: None } } else { Placement::Namesake { file } };
+        let intent = file.replaces.map_or(batch.intent, Intent::ReplaceThis);
+        let placement = if may_collide { Placement::ALONE } else { Placement::File { file: None, intent } };
         let labels = text.labels.clone().map(Into::into);
         Some(Box::new(Details { placement, fields, container, bytes: Some(content.size()), labels }))
     };
@@ -120,12 +141,13 @@ impl Controller {
         address::ask_to_keep_storage();
         self.open(None);
         self.dispatch(Action::Arrived(Vec::new()));
-        self.dispatch(Action::FilesAdded(files.len()));
-        let done = Cell::new(0);
-        let taken = self.take(&client, &files, &fields, &done).await;
-        self.dispatch(Action::FilesDone(files.len() - done.get()));
-        let Ok(mut taken) = taken.inspect_err(|error| self.complain(error)) else { return false };
-        let are_accepted = !taken.iter().any(|text| matches!(text, Taken::Refused { .. }));
+        let Ok(mut taken) =
+            self.take_or_ask(&client, &files, &fields).await.inspect_err(|error| self.complain(error))
+        else {
+            return false;
+        };
+        let are_accepted =
+            !taken.iter().any(|text| matches!(text, Taken::Refused { .. } | Taken::InDoubt { .. }));
 
         let mut rows = Vec::new();
         for text in &mut taken {
@@ -160,26 +182,62 @@ impl Controller {
         });
     }
 
-    /// Reads and uploads all texts, in the order of their files. `done` counts the files that are reported as done.
-    async fn take(
+    /// Stores the texts of the files, and asks once about all that may be versions. Those stay in doubt if the user cancels.
+    async fn take_or_ask(
         &self,
         client: &Client,
         files: &[InputFile],
         fields: &[TextFields],
+    ) -> Result<Vec<Taken>, RequestError> {
+        let mut batch = Batch { files, fields, intent: UNANSWERED, only: None };
+        let mut taken = Vec::new();
+        loop {
+            self.dispatch(Action::FilesAdded(files.len()));
+            let done = Cell::new(0);
+            let more = self.take(client, &batch, &done).await;
+            self.dispatch(Action::FilesDone(files.len() - done.get()));
+            taken.extend(more?);
+
+            let mut doubts = Vec::new();
+            let mut only = BTreeMap::<usize, BTreeSet<String>>::new();
+            for text in &taken {
+                if let Taken::InDoubt { doubt, file } = text {
+                    only.entry(*file).or_default().insert(doubt.name.clone());
+                    doubts.push(doubt);
+                }
+            }
+            if doubts.is_empty() {
+                return Ok(taken);
+            }
+
+            let Some(intent) = self.resolve(&doubts, 0).await else { return Ok(taken) };
+            batch = Batch { intent, only: Some(only), ..batch };
+            taken.retain(|text| !matches!(text, Taken::InDoubt { .. }));
+        }
+    }
+
+    /// Reads and uploads texts, in the order of their files. `done` counts the files that are reported as done.
+    async fn take(
+        &self,
+        client: &Client,
+        batch: &Batch<'_>,
         done: &Cell<usize>,
     ) -> Result<Vec<Taken>, RequestError> {
+        let files = batch.files;
+        let positions = || (0..files.len()).filter(|at| batch.has_file(*at));
         let is_small =
             |file: &InputFile| file.blob.as_ref().is_ok_and(|blob| blob.size() <= SMALL_FILE_BYTES);
         let at_once = if files.iter().all(is_small) { SMALL_UPLOADS_AT_ONCE } else { UPLOADS_AT_ONCE };
-        let plain = stream::iter(files).map(as_plain_text).buffered(at_once);
-        let read =
-            stream::unfold((Reading::default(), plain, 0), |(mut reading, mut plain, at)| async move {
-                let file = files.get(at)?;
-                let texts = self.read(&mut reading, file, plain.next()).await?;
-                let details = details_of(files, at, fields.get(at), &texts);
-                let texts = texts.into_iter().zip(details).map(move |(text, details)| (at, text, details));
-                Some((stream::iter(texts), (reading, plain, at + 1)))
-            });
+        let plain = stream::iter(positions()).map(|at| as_plain_text(&files[at])).buffered(at_once);
+        let start = (Reading::default(), plain, positions());
+        let read = stream::unfold(start, |(mut reading, mut plain, mut positions)| async move {
+            let at = positions.next()?;
+            let texts = self.read(&mut reading, &files[at], plain.next()).await?;
+            let details = details_of(batch, at, &texts);
+            let texts = texts.into_iter().zip(details).filter(move |(text, _)| batch.has(at, text));
+            let texts = texts.map(move |(text, details)| (at, text, details));
+            Some((stream::iter(texts), (reading, plain, positions)))
+        });
         let stored = read.flatten().map(|(file, text, details)| async move {
             match text {
                 Found::Text(mut text) => {
@@ -195,7 +253,8 @@ impl Controller {
         // Results arrive in order, so all earlier files are done.
         let advance = |(Taken::Stored(StoredText { file, .. })
                        | Taken::Refused { file, .. }
-                       | Taken::Table { file, .. }): &Taken| {
+                       | Taken::Table { file, .. }
+                       | Taken::InDoubt { file, .. }): &Taken| {
             self.dispatch(Action::FilesDone(file - done.replace(*file)));
         };
         stored.buffered(at_once).inspect_ok(advance).try_collect().await
@@ -264,7 +323,10 @@ impl Controller {
         let row = Some(text.fields).filter(|_| details.is_none());
         let options =
             UploadOptions { name: text.name, retention: Retention::Keep, origin: Some(origin), details };
-        let Uploaded { document, report } = client.upload(content, options, on_progress).await?;
+        let (document, report) = match client.upload(content, options, on_progress).await? {
+            Uploaded::Stored { document, report } => (document, report),
+            Uploaded::InDoubt(doubt) => return Ok(Taken::InDoubt { doubt, file }),
+        };
 
         text.notes.extend(api::notes_on_fields(&report.guessed_fields, &report.fields_left_behind));
         if !text.notes.is_empty() {
@@ -305,6 +367,7 @@ impl Controller {
                     refused.push(why);
                     continue;
                 }
+                Taken::InDoubt { .. } => continue,
             };
             let (unsure, shown) = questions.entry(encoding).or_default();
             if unsure.last() != Some(&file) {

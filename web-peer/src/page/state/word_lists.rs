@@ -35,9 +35,6 @@ pub async fn store(controller: &Controller, mut file: InputFile) -> Result<Strin
         details: None,
     };
     let client = controller.client().ok_or("this link is view-only")?;
-    client
-        .upload(content, options, |_| {})
-        .await
-        .map(|list| list.document.to_string())
-        .map_err(|error| describe(&error))
+    let uploaded = client.upload(content, options, |_| {}).await.map_err(|error| describe(&error))?;
+    Ok(uploaded.document().ok_or("the list was not stored")?.to_string())
 }

@@ -121,6 +121,7 @@ impl FormerFile {
             };
             let details = Details {
                 replace: Some(Replace::Project),
+                keep_both: false,
                 source: Some(self.name.clone()),
                 bytes: None,
                 fields: text.fields.clone(),

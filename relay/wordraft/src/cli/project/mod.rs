@@ -16,10 +16,12 @@ pub use options::Options;
 use super::client::{self, Client};
 use super::documents::Storing;
 use super::failure::{Failure, Kind};
+use super::fields::Place;
 use super::link::Link;
 use super::output::printable;
 use super::reading::check_refused;
 use super::size::counted;
+use super::upload::Sent;
 use super::{progress, rooms, upload};
 use api::client::Upload;
 use api::{FolderView, ProjectChange, Replace};
@@ -328,7 +330,9 @@ impl Project {
         let uploads = files.iter().map(|(reading, input)| async move {
             let send = async |input: &Input, mut file: Upload<'_>| {
                 file.parameters.push(("reading", format!("{}.{}", reading.content, reading.options)));
-                storing.send(client, input, file, Some(Replace::Project), None).await
+                storing
+                    .send(client, input, file, Place { replace: Some(Replace::Project), ..Place::default() })
+                    .await
             };
             upload::one(&send, input, reading.path.clone(), &storing.reading, true, bar).await
         });
@@ -340,7 +344,7 @@ impl Project {
         for ((file, _), outcome) in files.iter().zip(outcomes) {
             let has_changed = self.scanner.has_changed(&file.path);
             match outcome {
-                Ok(Ok(mut added)) => {
+                Ok(Sent::Added(mut added)) => {
                     *(if counted.contains(&file.path) {
                         &mut changes.updated
                     } else {
@@ -355,10 +359,11 @@ impl Project {
                 }
                 _ if has_changed => {}
                 // A damaged file keeps its text.
-                Ok(Err(why)) => {
+                Ok(Sent::Unreadable(why)) => {
                     self.cache.stamps.refuse(&file.path, file.options);
                     refused.push(why);
                 }
+                Ok(Sent::InDoubt(doubt)) => _ = first_failure.get_or_insert(doubt.into()),
                 Err(failure) => _ = first_failure.get_or_insert(failure.about(&file.path)),
             }
         }

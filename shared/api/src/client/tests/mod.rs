@@ -424,7 +424,7 @@ fn a_rollback_deletes_exactly_the_texts_of_its_key() {
                 refusal(404, code::NOT_FOUND, "")
             }
         });
-        Transfer { client: &client, file: file("text"), key: "a".into() }.roll_back().await.unwrap();
+        Transfer { client: &client, file: file("text"), key: "a".into() }.roll_back(0).await.unwrap();
         assert_eq!(*stored.lock(), BTreeSet::from([path("b", 0)]));
     });
 }

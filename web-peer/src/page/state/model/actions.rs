@@ -1,6 +1,8 @@
 //! All that can change the page's state, and what each action does.
 
-use super::{Deletion, EncodingQuestion, End, Model, PendingTable, Problem, TableProgress, Upload};
+use super::{
+    Deletion, EncodingQuestion, End, Model, PendingTable, Problem, TableProgress, Upload, VersionQuestion,
+};
 use crate::client::Notice;
 use crate::page::browser::reading::InputFile;
 use crate::page::state::fields::AllFields;
@@ -38,6 +40,7 @@ pub enum Action {
     /// The problem with this key was dismissed.
     ProblemRead(u32),
     Asked(EncodingQuestion),
+    Doubted(VersionQuestion),
     TableFound(PendingTable),
     /// The prompt or table with this key was answered or dismissed.
     Answered(u32),
@@ -83,9 +86,11 @@ impl Reducible for Model {
             Action::Problem(problem) => model.problems.push(problem),
             Action::ProblemRead(key) => model.problems.retain(|problem| problem.key != key),
             Action::Asked(question) => model.questions.push(question),
+            Action::Doubted(question) => model.doubts.push(question),
             Action::TableFound(table) => model.tables.push(table),
             Action::Answered(key) => {
                 model.questions.retain(|question| question.key != key);
+                model.doubts.retain(|question| question.key != key);
                 model.tables.retain(|table| table.key != key);
             }
             Action::ReadAgain(files) => model.questions.retain(|question| question.files != files),

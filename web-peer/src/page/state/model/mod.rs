@@ -95,6 +95,8 @@ pub struct Model {
     pub problems: Vec<Problem>,
     /// Open prompts for the user.
     pub questions: Vec<EncodingQuestion>,
+    /// Files that may be versions of stored texts. The first question is shown.
+    pub doubts: Vec<VersionQuestion>,
     /// Tables that wait for the user's choice, in order.
     pub tables: Vec<PendingTable>,
     /// Warnings about the texts that this tab has read.
@@ -168,6 +170,19 @@ pub struct EncodingQuestion {
     pub documents: Vec<DocumentId>,
     pub job: Option<JobId>,
     pub mode: Mode,
+}
+
+/// A prompt that asks whether files replace stored texts.
+#[derive(Clone, Debug, PartialEq)]
+pub struct VersionQuestion {
+    pub key: u32,
+    /// One sentence for each text in doubt.
+    pub reasons: Vec<String>,
+    pub can_replace: bool,
+    /// The number of files that are not read yet, and get the same answer.
+    pub later_files: usize,
+    /// It gets `None` if the user cancels.
+    pub on_answer: Callback<Option<catalogue::identity::Intent>>,
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -4,6 +4,7 @@ mod arrival;
 mod cells;
 mod describe;
 mod documents;
+mod doubts;
 mod example;
 mod explorer;
 mod intake;
@@ -53,7 +54,16 @@ impl Piece {
     pub fn view(self, model: &UseReducerHandle<Model>) -> Html {
         match self {
             Piece::Uploads => {
-                html! { <><intake::Uploads model={model.clone()} /><table_import::Tables model={model.clone()} /></> }
+                html! {
+                    <>
+                        <intake::Uploads model={model.clone()} />
+                        if let Some(question) = model.doubts.first() {
+                            <doubts::VersionDialog key={question.key} question={question.clone()} />
+                        } else {
+                            <table_import::Tables model={model.clone()} />
+                        }
+                    </>
+                }
             }
             Piece::Paste => html! { <paste::Paste /> },
             Piece::Rules => html! { <Rules /> },
@@ -115,7 +125,7 @@ pub fn Texts(props: &ModelProps) -> Html {
         <div id="drop" class={hovered.then_some("over")}
             ondragover={move |event| _ = over(event)} ondragleave={move |event| _ = leave(event)} ondrop={on_drop}>
             { content }
-            if model.files_added + model.uploads.len() + model.questions.len() + model.tables.len() > 0 || model.importing.is_some() {
+            if model.files_added + model.uploads.len() + model.questions.len() + model.doubts.len() + model.tables.len() > 0 || model.importing.is_some() {
                 <Lazy part={Part::Files} model={model.clone()} />
             }
         </div>
