@@ -10,8 +10,8 @@ use parking_lot::Mutex;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use texts::{
-    CONTEXT_BYTES, DetectedEncoding, Encoding, Evidence, ReadAt as _, Transcoder, WINDOW_BYTES,
-    continues_utf_8, guess_encoding,
+    CONTEXT_BYTES, DetectedEncoding, Evidence, ReadAt as _, Transcoder, WINDOW_BYTES, continues_utf_8,
+    end_of_ascii, guess_encoding, is_neutral,
 };
 
 pub struct Decoding {
@@ -49,7 +49,7 @@ impl Decoding {
         let mut context = [0; CONTEXT_BYTES];
         let before = read_before(file, start, &mut context)?;
         // In Shift JIS and others, the second byte of a character can look like ASCII.
-        let is_ascii = before.is_ascii() && piece.is_ascii();
+        let is_ascii = is_neutral(before) && is_neutral(piece);
 
         let mut state = self.state.lock();
         if matches!(state.stage, Stage::Ascii) && !is_ascii {
@@ -124,9 +124,9 @@ impl State {
         let mut buffer = vec![0; READ_BYTES];
         for index in (0..self.is_passed_on.len()).filter(|index| !self.is_passed_on[*index]) {
             let piece = file.read_piece(index as u64, &mut buffer)?;
-            let bytes = Encoding::ascii_valid_up_to(piece);
-            if bytes < piece.len() {
-                return Ok(index as u64 * READ_BYTES as u64 + bytes as u64);
+            let start = index as u64 * READ_BYTES as u64;
+            if let Some(end) = end_of_ascii(read_before(file, start, &mut [0; CONTEXT_BYTES])?, piece) {
+                return Ok(start + end as u64);
             }
         }
         Ok(file.bytes)
@@ -153,6 +153,7 @@ mod tests {
     use std::sync::Arc;
     use std::sync::atomic::AtomicU64;
     use tempfile::NamedTempFile;
+    use texts::Encoding;
 
     const JAPANESE: &str = "表のパン屋は朝六時に開きます。\n";
 
@@ -198,6 +199,19 @@ mod tests {
                 assert_eq!((found.encoding, found.has_errors), (encoding(label), false));
                 assert!(read == text.as_bytes(), "{label} in piece {piece}");
             }
+        }
+    }
+
+    #[test]
+    fn late_iso_2022_jp_loses_no_letter_wherever_the_pieces_end() {
+        // The second thread begins with piece 4, and so may read the end of the Japanese line before its beginning is read.
+        for bytes_in_earlier_piece in 0..45 {
+            let before = "x".repeat(4 * READ_BYTES - bytes_in_earlier_piece);
+            let text = format!("{before}{JAPANESE}{}", "y".repeat(12 * READ_BYTES - 50));
+
+            let (read, found) = read_in_turns(&encoding("iso-2022-jp").encode(&text).0);
+            assert_eq!((found.encoding, found.has_errors), (encoding("iso-2022-jp"), false));
+            assert!(read == text.as_bytes(), "{bytes_in_earlier_piece}");
         }
     }
 

@@ -7,17 +7,15 @@
 mod tests;
 
 use crate::input::HEAD_BYTES;
-use crate::input::bytes::has;
-use crate::input::encoding::{self, CONTEXT_BYTES, DetectedEncoding, Transcoder, WINDOW_BYTES};
+use crate::input::encoding::{
+    self, CONTEXT_BYTES, DetectedEncoding, ESCAPE, Transcoder, WINDOW_BYTES, is_neutral,
+};
 use encoding_rs::{Encoding, UTF_8};
 use std::cell::Cell;
 use std::io::{self, Read};
 
 /// The size of one read from the source.
 const READ_BYTES: usize = 64 << 10;
-
-/// Leaves ASCII in ISO-2022-JP, whose bytes all look like ASCII.
-const JAPANESE_ESCAPE: &[u8] = b"\x1B$";
 
 /// Yields a byte stream as UTF-8.
 pub struct Decoded<'a, R> {
@@ -136,9 +134,10 @@ impl<'a, R: Read> Decoded<'a, R> {
         } else if self.window.is_empty() {
             self.read_some()?;
         }
-        if matches!(self.stage, Stage::Ascii) && !is_ascii(&self.window) {
-            self.guess_from(Encoding::ascii_valid_up_to(&self.window))?;
-        } else if matches!(self.stage, Stage::Ascii) && self.is_end {
+        if matches!(self.stage, Stage::Ascii) && !is_neutral(&self.window) {
+            self.guess()?;
+        }
+        if matches!(self.stage, Stage::Ascii) && self.is_end {
             self.decide(DetectedEncoding::UTF_8);
         }
 
@@ -163,14 +162,18 @@ impl<'a, R: Read> Decoded<'a, R> {
             let mark_bytes = Encoding::for_bom(&self.window).map_or(0, |(_, bytes)| bytes);
             self.window.drain(..mark_bytes);
             self.decide(found);
-        } else if has(&self.window, JAPANESE_ESCAPE) && is_ascii(&self.window) {
-            self.guess_from(0)?;
         }
         Ok(())
     }
 
-    /// Guesses the encoding from the bytes at this position of the window.
-    fn guess_from(&mut self, start: usize) -> io::Result<()> {
+    /// Guesses the encoding, if the text leaves ASCII within the window.
+    fn guess(&mut self) -> io::Result<()> {
+        // The transcoder needs an escape together with the byte that follows it.
+        if self.window.last() == Some(&ESCAPE) {
+            self.fill(self.window.len() + 1)?;
+        }
+        let Some(start) = encoding::end_of_ascii(&[], &self.window) else { return Ok(()) };
+
         self.fill(start + WINDOW_BYTES)?;
         let (ascii, rest) = self.window.split_at(start);
         keep_last(&mut self.before, ascii);
@@ -233,7 +236,7 @@ impl<R: Read> Read for Decoded<'_, R> {
             // This saves a copy.
             let bytes = read_once(&mut self.source, &mut buffer[..READ_BYTES])?;
             let piece = &buffer[..bytes];
-            if bytes > 0 && (matches!(self.stage, Stage::Unchanged(_)) || is_ascii(piece)) {
+            if bytes > 0 && (matches!(self.stage, Stage::Unchanged(_)) || is_neutral(piece)) {
                 self.pass_unchanged(piece);
                 return Ok(bytes);
             }
@@ -260,11 +263,6 @@ fn read_once(source: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
             read => return read,
         }
     }
-}
-
-fn is_ascii(bytes: &[u8]) -> bool {
-    // The loop has no early exit, so that the compiler can vectorise it.
-    bytes.iter().fold(0, |all, byte| all | byte).is_ascii()
 }
 
 /// Appends `piece` to `context`, and keeps the last [`CONTEXT_BYTES`].

@@ -14,6 +14,8 @@ pub const WINDOW_BYTES: usize = 64 << 10;
 /// How many earlier bytes [`guess_encoding`] and [`continues_utf_8`] need: the longest incomplete character.
 pub const CONTEXT_BYTES: usize = 3;
 
+pub(crate) const ESCAPE: u8 = 0x1B;
+
 /// The share of control characters from which a text with NULs is refused. UTF-16 that is read as bytes has about twice as many.
 const CONTROLS_MAX: Fraction = Fraction(1, 4);
 
@@ -83,7 +85,23 @@ pub fn stated(
     told.or(declared.map(|encoding| DetectedEncoding::new(encoding, Evidence::Declared)))
 }
 
-/// Guesses an encoding from `window`: the [`WINDOW_BYTES`] from a text's first byte that is not ASCII, or all that are left.
+/// Whether these bytes mean the same in every encoding that can be guessed: they are ASCII, and have no escape.
+pub fn is_neutral(bytes: &[u8]) -> bool {
+    // The loop has no early exit, so that the compiler can vectorise it.
+    !bytes.iter().fold(false, |found, byte| found | !byte.is_ascii() | (*byte == ESCAPE))
+}
+
+/// The position in `piece` at which its text leaves ASCII. `before` has the bytes that precede the piece.
+///
+/// ISO-2022-JP does so with an escape and `$`, and all its bytes look like ASCII. Other escapes, such as a log's colours, say nothing.
+pub fn end_of_ascii(before: &[u8], piece: &[u8]) -> Option<usize> {
+    let ascii = &piece[..Encoding::ascii_valid_up_to(piece)];
+    let follows_escape = |at: usize| ascii[..at].last().or(before.last()) == Some(&ESCAPE);
+    let japanese = memchr::memchr_iter(b'$', ascii).find(|at| follows_escape(*at));
+    japanese.or((ascii.len() < piece.len()).then_some(ascii.len()))
+}
+
+/// Guesses an encoding from `window`: the [`WINDOW_BYTES`] from a text's [`end_of_ascii`], or all that are left.
 ///
 /// `before` has the bytes that precede the window, which show whether it begins within a word.
 pub fn guess_encoding(before: &[u8], window: &[u8]) -> DetectedEncoding {

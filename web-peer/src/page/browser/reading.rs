@@ -147,7 +147,8 @@ async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, Js
             Err(error) if error.error_len().is_none() => error.valid_up_to(),
             Err(_) => 0,
         };
-        if valid_bytes == 0 {
+        let may_be_iso_2022_jp = encoding.is_none() && piece.is_ascii() && !texts::is_neutral(&piece);
+        if valid_bytes == 0 || may_be_iso_2022_jp {
             return Ok(None);
         }
         if encoding.is_none() && !piece.is_ascii() {

@@ -43,6 +43,7 @@ fn the_guess_waits_for_the_first_byte_that_is_not_ascii() {
         (GERMAN, WINDOWS_1252),
         (CHINESE, GBK),
         (JAPANESE, SHIFT_JIS),
+        (JAPANESE, ISO_2022_JP),
         (RUSSIAN, UTF_8),
     ] {
         for ascii_bytes in [0, HEAD_BYTES - 1, HEAD_BYTES, 20 * WINDOW_BYTES] {
@@ -60,7 +61,7 @@ fn the_guess_waits_for_the_first_byte_that_is_not_ascii() {
 #[test]
 fn the_text_does_not_depend_on_the_sizes_of_reads() {
     let text = "plain\n".repeat(HEAD_BYTES) + &JAPANESE.repeat(WINDOW_BYTES / 16);
-    for encoding in [SHIFT_JIS, UTF_8] {
+    for encoding in [SHIFT_JIS, ISO_2022_JP, UTF_8] {
         let file = encoded(&text, encoding);
         let sources: [Box<dyn Read>; 2] = [Box::new(&file[..]), Box::new(Trickle(&file))];
         for source in sources {
