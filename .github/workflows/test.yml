@@ -94,7 +94,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The suites install Debian's packages and create network namespaces. With a fixed Rust, no new lint fails a pull request.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init --privileged --shm-size=2g
     timeout-minutes: 90
     steps:
@@ -103,7 +103,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - run: git config --global --add safe.directory "$PWD"
       - run: rustup component add clippy rustfmt
       # A repository has 10 GB of caches, so the suites share one. Only the released page has other dependencies.

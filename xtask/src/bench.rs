@@ -232,8 +232,8 @@ fn program(workspace: &Workspace) -> anyhow::Result<PathBuf> {
 }
 
 fn size(workspace: &Workspace) -> anyhow::Result<()> {
-    let target = page::build(workspace)?;
-    let mut build = workspace.wasm_cargo(&target, &["build", "--locked", "--manifest-path", MANIFEST]);
+    page::build(workspace)?;
+    let mut build = workspace.cargo(&["build", "--locked", "--manifest-path", MANIFEST]);
     build.args(["--profile", "size", "--target", WASM_TARGET, "--target-dir"]).arg(workspace.target());
     check(build.args(SIZE_PACKAGES.iter().flat_map(|package| ["--package", package])))?;
     let built = workspace.target().join(WASM_TARGET).join("size");

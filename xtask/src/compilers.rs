@@ -1,24 +1,22 @@
-//! `cargo xtask compilers`: checks that counts do not depend on the compiler.
+//! `cargo xtask compilers TOOLCHAIN`: checks that counts do not depend on the compiler.
 //!
 //! Each Rust release has its own Unicode tables, which the counter must not use. Two builds therefore count the same text,
 //! which contains every letter.
 
-use crate::apt;
-use crate::workspace::{Step, Workspace, check, note, output_of};
+use crate::workspace::{Step, Workspace, check, note, output_of, printed_by};
 use anyhow::{Context, bail};
 use std::ffi::OsString;
 use std::fmt::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-/// Debian's compiler for browsers, which is newer than its usual one.
-const PACKAGE: &str = "rustc-web";
 const BUILD: [&str; 6] = ["build", "--locked", "--package", "wordraft-words", "--example", "count_file"];
 
-pub fn compare(workspace: &Workspace) -> anyhow::Result<()> {
+/// `toolchain` is rustup's name for the second compiler, such as `beta`.
+pub fn compare(workspace: &Workspace, toolchain: &str) -> anyhow::Result<()> {
     let step = Step::begin("Compilers", "builds from different compilers must count alike");
     let ours = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
-    let theirs = second_compiler(workspace)?;
-    let (our_version, their_version) = (version(workspace, &ours)?, version(workspace, theirs.as_os_str())?);
+    let theirs = printed_by(workspace.command("rustup").args(["which", "--toolchain", toolchain, "rustc"]))?;
+    let (our_version, their_version) = (version(workspace, &ours)?, version(workspace, &theirs)?);
     if our_version == their_version {
         bail!("both compilers are {our_version}; the comparison needs two versions");
     }
@@ -41,21 +39,6 @@ pub fn compare(workspace: &Workspace) -> anyhow::Result<()> {
     note(&format!("{our_version} and {their_version} agree:\n{our_count}"));
     step.done();
     Ok(())
-}
-
-fn second_compiler(workspace: &Workspace) -> anyhow::Result<PathBuf> {
-    if let Some(found) = installed(workspace) {
-        return Ok(found);
-    }
-    apt::install(workspace, &[PACKAGE], "a few hundred megabytes")
-        .with_context(|| format!("the comparison needs the compiler in Debian's package {PACKAGE}"))?;
-    installed(workspace).with_context(|| format!("{PACKAGE} is installed, but has no rustc"))
-}
-
-fn installed(workspace: &Workspace) -> Option<PathBuf> {
-    let files = output_of(workspace.command("dpkg").args(["--listfiles", PACKAGE]))?;
-    let mut compilers = files.lines().map(Path::new).filter(|path| path.ends_with("bin/rustc"));
-    compilers.find(|path| path.is_file()).map(Path::to_owned)
 }
 
 fn version(workspace: &Workspace, rustc: impl Into<OsString>) -> anyhow::Result<String> {

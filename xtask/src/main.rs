@@ -58,7 +58,7 @@ Outside CI, commands ask before they install a system package. --yes allows it i
   store --old-levels           save the samples of levels 1 to 6 again, which release 0.5.0 writes
   record COMMIT                list the commands, answers, routes and functions of the release that is checked out
   fuzz [TARGET] [--seconds N]  fuzz the decoders and the counter, ten minutes per target
-  compilers                    check that builds from two compilers count alike
+  compilers TOOLCHAIN          check that a build by this toolchain of rustup counts alike
   bench raft [--rounds N]      the consensus core compared with raft-rs
   bench size                   the Wasm size of the core and of raft-rs, and the size of the page
   bench cluster [--rounds N] [--stored-mb N] [--uploaded-mb N] [--streamed-mb N]
@@ -152,7 +152,7 @@ fn dispatch(arguments: &[String], may_install: bool) -> anyhow::Result<ExitCode>
         ("record", [commit]) => compatibility::record(workspace, commit)?,
         ("record", _) => bail!("record takes the commit of the release that is checked out"),
         ("upgrade-test", _) => released::upgrade_test(workspace, rest)?,
-        ("compilers", []) => compilers::compare(workspace)?,
+        ("compilers", [toolchain]) => compilers::compare(workspace, toolchain)?,
         ("bench", _) if bench::bench(workspace, rest)? => {}
         ("bench", _) => return Ok(usage_error("unknown benchmark")),
         ("install", _) => dist::install(workspace, rest)?,

@@ -129,14 +129,14 @@ pub fn crates(workspace: &Workspace) -> anyhow::Result<()> {
 }
 
 pub fn npm(workspace: &Workspace) -> anyhow::Result<()> {
-    let target = page::ensure_target(workspace)?;
+    page::ensure_target(workspace)?;
     tools::wasm_bindgen(workspace)?;
     test_tools::npm(workspace)?;
     let step = Step::begin("npm package", "Wasm for browsers and Node");
     let build = ["build", "--locked", "--lib", "--target", WASM_TARGET, "--profile", RELEASE_PROFILE];
     // Selecting a worker too keeps most features of the dependencies, so that those of the released page are reused.
     let packages = ["--package", "wordraft-javascript", "--package", "web-answers"];
-    check(workspace.wasm_cargo(&target, &build).args(packages))?;
+    check(workspace.cargo(&build).args(packages))?;
 
     let staged = workspace.emptied("npm-package")?;
     for file in NPM_FILES {

@@ -1,16 +1,14 @@
 //! Builds the page (Wasm modules and assets) into `dist/`, and installs the Wasm target if it is missing.
 
-use crate::workspace::{AS_FOR_TESTS, Step, Workspace, check, note};
-use crate::{apt, dist, licences, os};
+use crate::workspace::{AS_FOR_TESTS, Step, Workspace, check};
+use crate::{dist, licences, os};
 use anyhow::Context;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::SystemTime;
-use wasm_build::{
-    DEBIAN_PACKAGES, DEV_PROFILE, PAGE_VARIABLE, Part, RELEASE_PROFILE, RELEASE_TOOL, WASM_TARGET, WasmTarget,
-};
+use wasm_build::{DEV_PROFILE, PAGE_VARIABLE, Part, RELEASE_PROFILE, RELEASE_TOOL, WASM_TARGET};
 
 /// The loader of a worker that has yet to be built.
 pub const WAITING_LOADER: &str = "web-peer/building.js";
@@ -18,21 +16,14 @@ pub const WAITING_LOADER: &str = "web-peer/building.js";
 /// The sources of files, by their paths in a folder.
 type Files = BTreeMap<PathBuf, PathBuf>;
 
-/// Finds a toolchain that compiles to Wasm, or installs one.
-pub fn ensure_target(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
-    if let Ok(target) = WasmTarget::find() {
-        return Ok(target);
-    }
+/// Installs the standard library for Wasm, unless the compiler has it.
+pub fn ensure_target(workspace: &Workspace) -> anyhow::Result<()> {
+    let Err(advice) = wasm_build::check_target() else { return Ok(()) };
+
     let step = Step::begin("Wasm target", "the page needs Rust's standard library for WebAssembly");
-    let _ = workspace.command("rustup").args(["target", "add", WASM_TARGET]).status();
-    if cfg!(target_os = "linux")
-        && let Err(advice) = WasmTarget::find()
-    {
-        note("rustup could not add it; using Debian's compiler, which builds it from source");
-        apt::install(workspace, &DEBIAN_PACKAGES, "a few hundred megabytes").context(advice)?;
-    }
+    check(workspace.command("rustup").args(["target", "add", WASM_TARGET])).context(advice)?;
     step.done();
-    Ok(WasmTarget::find()?)
+    Ok(())
 }
 
 /// Cargo for a release build that embeds `dist/`. Left to the build script, the page would be compiled once per profile.
@@ -50,13 +41,13 @@ pub fn embedded_by(workspace: &Workspace, mut cargo: Command) -> anyhow::Result<
 }
 
 /// Builds the page as it is released.
-pub fn build(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
+pub fn build(workspace: &Workspace) -> anyhow::Result<()> {
     build_parts(workspace, RELEASE_PROFILE, &Part::ALL)
 }
 
 /// Builds parts of the page without optimisation. Without [`Part::Workers`], the page waits for a later build when it needs one.
 pub fn build_dev(workspace: &Workspace, parts: &[Part]) -> anyhow::Result<()> {
-    build_parts(workspace, DEV_PROFILE, parts).map(drop)
+    build_parts(workspace, DEV_PROFILE, parts)
 }
 
 /// Lets tabs stop waiting for workers that will not be built.
@@ -107,8 +98,8 @@ pub fn build_assembler(workspace: &Workspace, profile: &str) -> anyhow::Result<P
     Ok(assembler(workspace))
 }
 
-fn build_parts(workspace: &Workspace, profile: &str, parts: &[Part]) -> anyhow::Result<WasmTarget> {
-    let target = ensure_target(workspace)?;
+fn build_parts(workspace: &Workspace, profile: &str, parts: &[Part]) -> anyhow::Result<()> {
+    ensure_target(workspace)?;
     let names: Vec<&str> = parts.iter().map(|part| part.name()).collect();
     let step = Step::begin("Page", &format!("compiling to Wasm, into dist/: {}", names.join(", ")));
     // `cargo xtask run` may still be building the workers when the tests begin.
@@ -119,8 +110,7 @@ fn build_parts(workspace: &Workspace, profile: &str, parts: &[Part]) -> anyhow::
     wasm_build::compile_and_assemble(
         parts,
         |part| {
-            check(&mut workspace.wasm_cargo(&target, &part.build(profile)))
-                .context("the page's code could not be built")
+            check(&mut workspace.cargo(&part.build(profile))).context("the page's code could not be built")
         },
         |part| assemble(workspace, profile, part).context("the page's files could not be assembled"),
     )?;
@@ -138,7 +128,7 @@ fn build_parts(workspace: &Workspace, profile: &str, parts: &[Part]) -> anyhow::
     let dist = workspace.root().join("dist");
     mirror(&files, &dist).with_context(|| format!("cannot write {}", dist.display()))?;
     step.done();
-    Ok(target)
+    Ok(())
 }
 
 /// The folder in `target` with the files of a part.

@@ -48,11 +48,10 @@ impl Options {
 
 pub fn run(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
     let started = Instant::now();
-    // This may have to ask, so it comes before the long build.
-    let target = page::ensure_target(workspace)?;
+    page::ensure_target(workspace)?;
 
     // Each build ends with crates that keep only one core busy. The page's is the shorter, so at a lower priority both end together.
-    let application = workspace.wasm_cargo(&target, &Part::Application.build(DEV_PROFILE));
+    let application = workspace.cargo(&Part::Application.build(DEV_PROFILE));
     let application = Background::start(workspace, "page", application, Priority::Lower)?;
     build_program(workspace)?;
 

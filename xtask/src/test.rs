@@ -131,7 +131,8 @@ fn run_selection(run: &mut Run, selection: &Selection) -> anyhow::Result<()> {
                 ));
             }
             first_tier::run(run, &changes)?;
-            lints::rust(run)
+            lints::rust(run);
+            Ok(())
         }
         Selection::Suites(suites) => suites::run_each(run, suites.iter().copied()),
         Selection::Turn(start) => turns::run(run, *start),

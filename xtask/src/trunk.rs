@@ -69,7 +69,7 @@ fn can_download() -> bool {
 
 /// Makes `command`, which is trunk or starts it, share what xtask has compiled.
 pub fn prepare(workspace: &Workspace, command: &mut Command) -> anyhow::Result<()> {
-    page::ensure_target(workspace)?.prepare(command);
+    page::ensure_target(workspace)?;
     command.env(ASSEMBLER_VARIABLE, page::build_assembler(workspace, wasm_build::DEV_PROFILE)?);
     // Trunk 0.21 takes NO_COLOR=1, as many set it, for a wrong value of its option.
     command.env_remove("NO_COLOR");

@@ -104,12 +104,6 @@ impl Workspace {
         os::exe(&self.target.join("debug").join("wordraft"))
     }
 
-    pub fn wasm_cargo(&self, target: &wasm_build::WasmTarget, arguments: &[&str]) -> Command {
-        let mut command = self.command(target.cargo());
-        target.prepare(command.args(arguments));
-        command
-    }
-
     /// Looks up a program on the PATH of [`Workspace::command`]. The name needs no `.exe` or `.cmd`.
     pub fn which(&self, program: impl AsRef<Path>) -> Option<PathBuf> {
         std::env::split_paths(&self.search_path())

@@ -31,7 +31,7 @@ type Open = fn(&Path) -> anyhow::Result<Box<dyn Store>>;
 const CONTENDERS: [(&str, Open); 4] = [
     ("our store", |directory| {
         let data = File::options().create_new(true).read(true).write(true).open(directory.join("data"))?;
-        Ok(Box::new(Ours(BlockStore::open(Index(directory.join("index")), FileBackend::new(data)?)?.0)))
+        Ok(Box::new(Ours(BlockStore::open(Index(directory.join("index")), FileBackend::new(data))?.0)))
     }),
     ("redb", |directory| Ok(Box::new(Redb(Database::create(directory.join("redb"))?)))),
     ("a hand-made log", |directory| {
@@ -50,7 +50,7 @@ struct Index(PathBuf);
 impl IndexFile for Index {
     fn open(&self) -> Result<Box<dyn StorageBackend>, StorageError> {
         let file = File::options().create(true).truncate(false).read(true).write(true).open(&self.0)?;
-        Ok(Box::new(FileBackend::new(file)?))
+        Ok(Box::new(FileBackend::new(file)))
     }
 
     fn replace(&self, content: &[u8]) -> Result<(), StorageError> {

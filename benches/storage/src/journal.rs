@@ -30,7 +30,7 @@ const TABLE: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
 
 const CONTENDERS: [(&str, Open); 3] = [
     ("our journal", |directory| {
-        let (log, _, stored) = LogStore::open(FileBackend::new(file(&directory.join("journal"))?)?)?;
+        let (log, _, stored) = LogStore::open(FileBackend::new(file(&directory.join("journal"))?))?;
         Ok((Box::new(log), stored.entries.len()))
     }),
     ("redb", |directory| {

@@ -138,8 +138,7 @@ impl World {
         let (member, at) = (self.member(node), self.micros());
         self.observers.get_mut(member).into_iter().for_each(|observer| observer.input(&input));
         let Some((ready, seen)) = self.engine.step(node, input) else { return Ok(()) };
-        postcard::to_io(&(self.engine.now, node, &ready), &mut self.outputs)
-            .expect("a hash takes everything");
+        base::codec::hash(&mut self.outputs, &(self.engine.now, node, &ready));
         if let Some(observation) = self.observe(member, &ready) {
             self.tracer.observe(at, member, &observation, message.as_slice());
         }

@@ -7,9 +7,8 @@ use node::storage::{
 };
 use node::wire::session::Kind;
 use node::{BlockError, BlockName, PersistOp};
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use simulation::disk::{self, Disk, Log};
-use std::io;
 
 /// Few processes live longer.
 const SYNCS_MAX: u64 = 100;
@@ -179,23 +178,23 @@ struct File {
 }
 
 impl StorageBackend for File {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.file.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.file.read(offset, out)
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.file.set_len(length)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         if self.broken == Some(Rule::BytesFirst) { Ok(()) } else { self.file.sync_data() }
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         if self.broken == Some(Rule::WrittenAgain) {
             let mut there = vec![0; data.len()];
             if self.file.read(offset, &mut there).is_ok() && there == data {

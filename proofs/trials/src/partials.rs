@@ -92,7 +92,7 @@ fn stored(kind: JobKind, mode: Mode, text: &[u8]) -> Vec<u8> {
         postcard::take_from_bytes(&partial[HEADER_AT..]).expect("a front");
     let Header { totals, edges, landmarks, segments } = header;
     let segments: Vec<Segment> = segments.into_iter().map(|(_, landmark)| landmark).collect();
-    let mut bytes = postcard::to_stdvec(&Header { totals, edges, landmarks, segments }).expect("it was read");
+    let mut bytes = postcard::to_vec(&Header { totals, edges, landmarks, segments }).expect("it was read");
     bytes.extend_from_slice(table);
     bytes
 }

@@ -132,7 +132,8 @@ fn checksum(bytes: &[u8]) -> u64 {
 
 /// Appends a record and makes it durable.
 fn append(file: &mut File, value: &impl Serialize) -> io::Result<()> {
-    let mut record = postcard::to_extend(value, vec![0; HEADER_BYTES]).map_err(io::Error::other)?;
+    let mut record = vec![0; HEADER_BYTES];
+    postcard::to_extend(value, &mut record).map_err(io::Error::other)?;
     let (header, payload) = record.split_at_mut(HEADER_BYTES);
     let fields = [file.stream_position()?, payload.len() as u64, checksum(payload)].map(u64::to_le_bytes);
     header[..24].copy_from_slice(fields.as_flattened());

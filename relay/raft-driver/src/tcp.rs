@@ -129,10 +129,10 @@ impl Transport for TcpTransport {
             return tracing::debug!(%to, "dropped a message to a member that is not in the address book");
         };
         let link = self.outgoing.entry(to).or_insert_with(|| Link::open(self.id, to, address));
-        let encoded = postcard::to_extend(&message, vec![0; 4]).ok();
-        let Some(mut frame) = encoded.filter(|frame| frame.len() - 4 <= FRAME_BYTES_MAX) else {
+        let mut frame = vec![0; 4];
+        if postcard::to_extend(&message, &mut frame).is_err() || frame.len() - 4 > FRAME_BYTES_MAX {
             return tracing::error!(%to, "dropped a message that exceeds the frame limit");
-        };
+        }
         let length = frame.len() as u32 - 4;
         frame[..4].copy_from_slice(&length.to_be_bytes());
         if let Ok(permit) = link.free_bytes.clone().try_acquire_many_owned(length) {

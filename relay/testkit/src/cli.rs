@@ -1,6 +1,6 @@
 //! Runs `wordraft` commands and captures their output.
 
-use crate::build_directory;
+use crate::built_program;
 use std::path::PathBuf;
 use std::process::Stdio;
 use tokio::io::AsyncWriteExt as _;
@@ -51,12 +51,5 @@ pub async fn wordraft(arguments: &[&str], stdin: &[u8]) -> Finished {
 
 /// The binary under test: `$WORDRAFT`, or the one that cargo built for these tests.
 pub fn wordraft_binary() -> PathBuf {
-    let named = std::env::var_os("WORDRAFT").map(PathBuf::from);
-    let path = named.unwrap_or_else(|| build_directory().join(crate::os::exe("wordraft")));
-    assert!(
-        path.is_file(),
-        "{} is missing; it is built with `cargo test --package wordraft`",
-        path.display()
-    );
-    path
+    std::env::var_os("WORDRAFT").map_or_else(built_program, PathBuf::from)
 }

@@ -5,6 +5,12 @@ use reqwest::Method;
 use reqwest::header::{AUTHORIZATION, HeaderMap};
 use serde_json::Value;
 
+/// Gives rustls the cryptography that the program uses, unless another test has done so.
+pub fn install_crypto_provider() {
+    #[expect(deprecated, reason = "the tests use the provider of `relay::tls`")]
+    let _installed = rustls::crypto::ring::default_provider().install_default();
+}
+
 /// A client for one server, with the part of the path that all its requests share.
 #[derive(Clone)]
 pub struct Http {
@@ -25,8 +31,8 @@ impl Http {
     }
 
     fn with_headers(base: &str, headers: HeaderMap) -> Http {
-        // reqwest needs a provider even without TLS. Another test may have installed it.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        // reqwest needs a provider even without TLS.
+        install_crypto_provider();
         let client = reqwest::Client::builder()
             .redirect(reqwest::redirect::Policy::none())
             .no_proxy()

@@ -41,18 +41,24 @@ pub use timeouts::{timeout_scale, timeout_variable, use_default_timeouts};
 pub use wait::until;
 
 use std::path::PathBuf;
+// These two are dependencies only for their features: see Cargo.toml.
+use {proptest as _, rqrr as _};
 
-/// Cargo's directory for this build, found from where the running test lies: `target/debug/deps/test-0123`.
-fn build_directory() -> PathBuf {
-    let test = std::env::current_exe().expect("a running test has a path");
-    test.ancestors().nth(2).expect("cargo puts tests into PROFILE/deps").to_owned()
+/// The program that cargo built for these tests: `target/PROFILE/wordraft`.
+fn built_program() -> PathBuf {
+    let path = std::env::var_os("CARGO_BIN_EXE_wordraft");
+    path.expect("cargo and xtask name the program when they run the tests of `wordraft`").into()
+}
+
+fn target_directory() -> PathBuf {
+    built_program().ancestors().nth(2).expect("cargo puts programs into TARGET/PROFILE").to_owned()
 }
 
 pub fn screenshots() -> PathBuf {
-    build_directory().with_file_name("screenshots")
+    target_directory().join("screenshots")
 }
 
 /// Where `cargo xtask site` writes the static site.
 pub fn site() -> PathBuf {
-    build_directory().with_file_name("site")
+    target_directory().join("site")
 }

@@ -1,7 +1,7 @@
 //! An in-memory file, optionally layered over a real file that must not be modified.
 
 use super::lock;
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -52,7 +52,7 @@ impl State {
         let (there, behind) = out.split_at_mut(there);
         behind.fill(0);
         match &self.original {
-            Some(original) if !there.is_empty() => original.read(start, there),
+            Some(original) if !there.is_empty() => Ok(original.read(start, there)?),
             _ => Ok(()),
         }
     }
@@ -69,14 +69,14 @@ fn pages(offset: u64, bytes: usize) -> impl Iterator<Item = (u64, usize, usize)>
 }
 
 impl StorageBackend for CopyOnWrite {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(lock(&self.0).length)
     }
 
-    fn read(&self, offset: u64, mut out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, mut out: &mut [u8]) -> Result<(), BackendError> {
         let state = lock(&self.0);
         if offset.checked_add(out.len() as u64).is_none_or(|end| end > state.length) {
-            return Err(io::ErrorKind::UnexpectedEof.into());
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
         for (number, start, length) in pages(offset, out.len()) {
             let (part, rest) = out.split_at_mut(length);
@@ -86,7 +86,7 @@ impl StorageBackend for CopyOnWrite {
         Ok(())
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         let mut state = lock(&self.0);
         let _cut_off = state.changed.split_off(&length.div_ceil(PAGE_BYTES));
         if let Some(last) = state.changed.get_mut(&(length / PAGE_BYTES)) {
@@ -97,11 +97,11 @@ impl StorageBackend for CopyOnWrite {
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         Ok(())
     }
 
-    fn write(&self, offset: u64, mut data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, mut data: &[u8]) -> Result<(), BackendError> {
         let mut state = lock(&self.0);
         state.length = state.length.max(offset + data.len() as u64);
         for (number, start, length) in pages(offset, data.len()) {

@@ -3,7 +3,7 @@
 use super::blocks::{Extent, NameKey, key_of};
 use super::{CopyOnWrite, StorageError, Tables, guarded, open_database};
 use crate::block::BlockName;
-use redb::{Database, StorageBackend, Table, TableDefinition};
+use redb::{BackendError, Database, StorageBackend, Table, TableDefinition};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
@@ -43,10 +43,8 @@ impl Index {
         self.database = None;
 
         let content = CopyOnWrite::default();
-        let mut database = open_database(content.clone())?;
+        let database = open_database(content.clone())?;
         fill(&database, held)?;
-        // A new database has a megabyte of free pages.
-        let _only_longer = database.compact();
         drop(database);
 
         self.file.replace(&content.bytes()?)?;
@@ -90,23 +88,23 @@ fn fill(database: &Database, held: &BTreeMap<BlockName, Arc<Extent>>) -> Result<
 struct OpenFile(Box<dyn StorageBackend>);
 
 impl StorageBackend for OpenFile {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.0.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.0.read(offset, out)
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.0.set_len(length)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.0.sync_data()
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.0.write(offset, data)
     }
 }
@@ -194,5 +192,5 @@ fn rewrite(file: &impl StorageBackend, parts: &[&[u8]]) -> io::Result<()> {
         file.write(end, part)?;
         end += part.len() as u64;
     }
-    file.sync_data()
+    Ok(file.sync_data()?)
 }

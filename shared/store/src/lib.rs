@@ -28,7 +28,7 @@ pub use memory::{MemoryBackend, MemoryDisk, MemoryName};
 use crate::block::BlockError;
 use redb::{Database, DatabaseError, ReadableTable as _, StorageBackend, TableDefinition};
 use std::io;
-use std::ops::{Deref, DerefMut};
+use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -72,7 +72,7 @@ impl From<redb::Error> for StorageError {
         match error {
             redb::Error::Io(error) => error.into(),
             redb::Error::Corrupted(what) => StorageError::Damaged(what),
-            redb::Error::TableTypeMismatch { .. } | redb::Error::TypeDefinitionChanged { .. } => {
+            redb::Error::TableTypeMismatch(_) | redb::Error::TypeDefinitionChanged(_) => {
                 StorageError::Damaged(error.to_string())
             }
             redb::Error::DatabaseAlreadyOpen => StorageError::Locked,
@@ -91,7 +91,14 @@ macro_rules! from_redb {
     };
 }
 
-from_redb!(DatabaseError, redb::StorageError, redb::TableError, redb::TransactionError, redb::CommitError);
+from_redb!(
+    redb::BackendError,
+    DatabaseError,
+    redb::StorageError,
+    redb::TableError,
+    redb::TransactionError,
+    redb::CommitError
+);
 
 impl From<StorageError> for BlockError {
     fn from(error: StorageError) -> BlockError {
@@ -121,12 +128,6 @@ impl Deref for Tables {
 
     fn deref(&self) -> &Database {
         self.0.as_ref().expect("there until it is dropped")
-    }
-}
-
-impl DerefMut for Tables {
-    fn deref_mut(&mut self) -> &mut Database {
-        self.0.as_mut().expect("there until it is dropped")
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::{IndexFile, StorageError, lock};
 use base::rng::Rng;
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -244,29 +244,29 @@ impl Platter {
 }
 
 impl StorageBackend for MemoryBackend {
-    fn len(&self) -> Result<u64, io::Error> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.platter()?.current.len() as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), io::Error> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let platter = self.platter()?;
-        let start = usize::try_from(offset).map_err(|_| io::ErrorKind::UnexpectedEof)?;
-        let end = start.checked_add(out.len()).ok_or(io::ErrorKind::UnexpectedEof)?;
-        out.copy_from_slice(platter.current.get(start..end).ok_or(io::ErrorKind::UnexpectedEof)?);
+        let stored =
+            usize::try_from(offset).ok().and_then(|start| platter.current.get(start..)?.get(..out.len()));
+        out.copy_from_slice(stored.ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?);
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> Result<(), io::Error> {
-        self.platter()?.write(Write::Length(len))
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
+        Ok(self.platter()?.write(Write::Length(len))?)
     }
 
-    fn sync_data(&self) -> Result<(), io::Error> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         drop(self.platter()?);
-        self.disk.sync()
+        Ok(self.disk.sync()?)
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> Result<(), io::Error> {
-        self.platter()?.write(Write::Bytes { offset, bytes: data.to_vec() })
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
+        Ok(self.platter()?.write(Write::Bytes { offset, bytes: data.to_vec() })?)
     }
 }
 

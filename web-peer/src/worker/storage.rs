@@ -3,7 +3,7 @@
 use bridge::failure::text_of;
 use node::BlockName;
 use node::storage::{BlockStore, CopiedFile, StorageError};
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;
@@ -104,31 +104,31 @@ impl OpfsBackend {
 }
 
 impl StorageBackend for OpfsBackend {
-    fn len(&self) -> Result<u64, io::Error> {
-        self.with(|handle| Ok(handle.get_size()? as u64))
+    fn len(&self) -> Result<u64, BackendError> {
+        Ok(self.with(|handle| handle.get_size())? as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), io::Error> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let wanted = out.len();
         match self.with(|handle| handle.read_with_u8_array_and_options(out, &at(offset)))? {
             read if read as usize == wanted => Ok(()),
-            _ => Err(io::ErrorKind::UnexpectedEof.into()),
+            _ => Err(io::Error::from(io::ErrorKind::UnexpectedEof).into()),
         }
     }
 
-    fn set_len(&self, len: u64) -> Result<(), io::Error> {
-        self.with(|handle| handle.truncate_with_f64(len as f64))
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
+        Ok(self.with(|handle| handle.truncate_with_f64(len as f64))?)
     }
 
-    fn sync_data(&self) -> Result<(), io::Error> {
-        self.with(|handle| handle.flush())
+    fn sync_data(&self) -> Result<(), BackendError> {
+        Ok(self.with(|handle| handle.flush())?)
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> Result<(), io::Error> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         match self.with(|handle| handle.write_with_u8_array_and_options(data, &at(offset)))? {
             written if written as usize == data.len() => Ok(()),
             // A short write means that the disk is full.
-            _ => Err(io::ErrorKind::StorageFull.into()),
+            _ => Err(io::Error::from(io::ErrorKind::StorageFull).into()),
         }
     }
 }

@@ -4,7 +4,7 @@ use super::Run;
 use crate::workspace::{Workspace, check};
 use crate::{bench, fuzz, page, test_tools, tools};
 use std::process::Command;
-use wasm_build::{WASM_TARGET, WasmTarget};
+use wasm_build::WASM_TARGET;
 
 pub const DENY_WARNINGS: [&str; 3] = ["--", "-D", "warnings"];
 const WASM: [&str; 7] =
@@ -19,37 +19,17 @@ pub fn format(workspace: &Workspace) -> anyhow::Result<()> {
 /// The page's code compiles only for its own target, so this takes two calls.
 pub fn clippy(workspace: &Workspace) -> anyhow::Result<()> {
     check(workspace.native(&["clippy", "--all-targets", "--keep-going"]).args(DENY_WARNINGS))?;
-    for_wasm(workspace, || {
-        check(workspace.cargo(&["clippy", "--all-targets"]).args(WASM).args(DENY_WARNINGS))
-    })
-}
-
-/// Clippy and rustdoc need a precompiled standard library.
-fn has_wasm_library(workspace: &Workspace) -> anyhow::Result<bool> {
-    Ok(matches!(page::ensure_target(workspace)?, WasmTarget::Installed))
-}
-
-fn for_wasm(workspace: &Workspace, run: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<()> {
-    if has_wasm_library(workspace)? { run() } else { Ok(()) }
-}
-
-/// Reports what [`for_wasm`] is going to leave out.
-fn skip_wasm_if_unavailable(run: &mut Run, title: &str) -> anyhow::Result<()> {
-    if !has_wasm_library(run.workspace)? {
-        run.tally.skip(title, "this compiler has no precompiled standard library for Wasm");
-    }
-    Ok(())
+    page::ensure_target(workspace)?;
+    check(workspace.cargo(&["clippy", "--all-targets", "--keep-going"]).args(WASM).args(DENY_WARNINGS))
 }
 
 /// Not in the first tier: it takes minutes, and the new lints of a later Rust would fail a newcomer's first run.
-pub fn rust(run: &mut Run) -> anyhow::Result<()> {
-    skip_wasm_if_unavailable(run, "Clippy, Wasm")?;
+pub fn rust(run: &mut Run) {
     run.tally.check("Clippy", "warnings are errors", || clippy(run.workspace));
-    Ok(())
 }
 
 pub fn all(run: &mut Run) -> anyhow::Result<()> {
-    rust(run)?;
+    rust(run);
 
     let Run { workspace, tally, .. } = run;
     tally.check("Python", "checking with ruff and mypy", || python(workspace));
@@ -98,7 +78,6 @@ fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
 }
 
 pub fn documentation(run: &mut Run) -> anyhow::Result<()> {
-    skip_wasm_if_unavailable(run, "Documentation, Wasm")?;
     let Run { workspace, tally, .. } = run;
     // Private items are included, so that links to them resolve.
     let arguments = ["doc", "--no-deps", "--document-private-items"];
@@ -107,7 +86,8 @@ pub fn documentation(run: &mut Run) -> anyhow::Result<()> {
     };
     tally.check("Documentation", "all links must resolve", || {
         document(&mut workspace.native(&arguments))?;
-        for_wasm(workspace, || document(workspace.cargo(&arguments).args(WASM)))
+        page::ensure_target(workspace)?;
+        document(workspace.cargo(&arguments).args(WASM))
     });
     Ok(())
 }

@@ -92,8 +92,8 @@ fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
     let chromium = test_tools::chromium(workspace)?;
     let major = output_of(workspace.command("node").args(["--print", "parseInt(process.versions.node)"]));
     ensure!(
-        major.and_then(|major| major.parse().ok()) >= Some(20),
-        "these tests need Node 20 or later on PATH"
+        major.and_then(|major| major.parse().ok()) >= Some(26),
+        "these tests need Node 26 or later on PATH"
     );
     packages::npm(workspace)?;
     let folder = workspace.emptied("package-tests/javascript")?;

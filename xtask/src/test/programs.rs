@@ -172,6 +172,7 @@ impl Program {
         let mut command = workspace.command(&self.path);
         command.current_dir(&folder).env("CARGO_MANIFEST_DIR", folder);
         if self.starts_processes() {
+            command.env("CARGO_BIN_EXE_wordraft", workspace.program());
             command.args(["--test-threads", if self.name == "browser" { "1" } else { PROCESS_THREADS }]);
         }
         costs::report_times(&mut command);

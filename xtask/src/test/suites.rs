@@ -491,7 +491,8 @@ fn trunk(run: &mut Run) -> anyhow::Result<()> {
 
 fn wasm(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
     let arguments = ["test", "--locked", "--lib", "--package", "web-peer", "--target", WASM_TARGET];
-    let mut tests = workspace.wasm_cargo(&page::ensure_target(workspace)?, &arguments);
+    page::ensure_target(workspace)?;
+    let mut tests = workspace.cargo(&arguments);
     tests.envs(install::chromium(workspace)?.variables()).env("WASM_BINDGEN_TEST_TIMEOUT", WASM_TEST_SECONDS);
     tally.tests("Wasm tests", "in a headless Chromium", [tests]);
     Ok(())

@@ -1,4 +1,4 @@
-//! Finds a toolchain that compiles to Wasm, and builds the page for the program's build script.
+//! Checks that the toolchain compiles to Wasm, and builds the page for the program's build script.
 //!
 //! `cargo install` builds for one target only, so the page needs a nested cargo call. This crate installs nothing, and has no
 //! dependencies because every build compiles it.
@@ -24,7 +24,6 @@ pub const RELEASE_TOOL: [&str; 3] = [
     "--config=profile.dev.package.brotli.opt-level=2",
     "--config=profile.dev.package.page.opt-level=2",
 ];
-pub const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld"];
 
 /// The packages of [`Part::Application`].
 const APPLICATION: [&str; 2] = ["--package=web-peer", "--package=web-counter"];
@@ -33,12 +32,6 @@ const WORKERS: [&str; 2] = ["--package=web-files", "--package=web-answers"];
 /// LLVM inlines any function that has one caller, by a bonus of 15,000, which this nearly cancels. Instances of a generic function then
 /// stay alike, and the node's download is a tenth smaller. Only its link-time step gets this, so the hot loops are still inlined.
 const LESS_INLINING: &str = "-Cllvm-args=-inline-threshold=-14900";
-const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
-const DEBIAN_CARGO: &str = "/usr/bin/cargo";
-/// Debian's compiler uses glibc's allocator. With these settings, its heap grows in huge pages, which saves most page faults.
-const DEBIAN_HUGE_PAGES: &str = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=0x4000000";
-/// Debian 12 uses the first name, later releases the second.
-const LINKERS: [&str; 2] = ["wasm-ld-14", "wasm-ld"];
 const PAGE_SOURCES: [&str; 12] = [
     ".cargo",
     "Cargo.lock",
@@ -65,69 +58,18 @@ const OUTER_VARIABLES: [&str; 7] = [
     "RUSTFLAGS",
 ];
 
-pub enum WasmTarget {
-    /// The current compiler has the standard library for Wasm.
-    Installed,
-    /// Debian's compiler builds the standard library from source, for machines where rustup cannot download it.
-    Debian { linker: PathBuf },
-}
-
-impl WasmTarget {
-    /// Finds an installed toolchain. The error explains how to install one.
-    pub fn find() -> io::Result<WasmTarget> {
-        if library_folder(&["--target", WASM_TARGET]).is_some_and(|folder| folder.is_dir()) {
-            return Ok(WasmTarget::Installed);
-        }
-        WasmTarget::debian().ok_or_else(|| {
-            io::Error::other(format!(
-                "wordraft's page needs Rust's WebAssembly target. Install it, then try again:\n  \
-                 rustup target add {WASM_TARGET}\n  \
-                 or, on Debian: apt-get install {}",
-                DEBIAN_PACKAGES.join(" ")
-            ))
-        })
+/// Checks that the current compiler has the standard library for Wasm. The error explains how to install it.
+pub fn check_target() -> io::Result<()> {
+    let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
+    let printed = rustc.args(["--print", "target-libdir", "--target", WASM_TARGET]).output()?;
+    if Path::new(String::from_utf8_lossy(&printed.stdout).trim()).is_dir() {
+        return Ok(());
     }
 
-    fn debian() -> Option<WasmTarget> {
-        let sysroot = printed_path(Command::new(DEBIAN_RUSTC).args(["--print", "sysroot"]))?;
-        let has_source = sysroot.join("lib/rustlib/src/rust/library/std/Cargo.toml").is_file();
-        let path = env::var_os("PATH")?;
-        let which =
-            |name| env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file());
-        // Rustup's linker comes first, because the output of Debian 12's cannot be split into parts.
-        let bundled = library_folder(&[]).map(|folder| folder.with_file_name("bin").join("rust-lld"));
-        let linker = bundled.filter(|file| file.is_file()).or_else(|| LINKERS.iter().find_map(which))?;
-        (has_source && Path::new(DEBIAN_CARGO).is_file()).then_some(WasmTarget::Debian { linker })
-    }
-
-    /// The path of this toolchain's cargo.
-    pub fn cargo(&self) -> PathBuf {
-        match self {
-            WasmTarget::Installed => current_cargo(),
-            WasmTarget::Debian { .. } => DEBIAN_CARGO.into(),
-        }
-    }
-
-    /// Makes `command`, which is cargo or starts it, use this toolchain.
-    pub fn prepare(&self, command: &mut Command) {
-        let WasmTarget::Debian { linker } = self else { return };
-        // Trunk looks for cargo on the PATH.
-        if let Some((_, Some(path))) = command.get_envs().find(|(name, _)| *name == "PATH") {
-            let debian = Path::new(DEBIAN_CARGO).parent().map(Path::to_owned);
-            if let Ok(path) = env::join_paths(debian.into_iter().chain(env::split_paths(path))) {
-                command.env("PATH", path);
-            }
-        }
-        command
-            .env("CARGO", DEBIAN_CARGO)
-            .env("RUSTC", DEBIAN_RUSTC)
-            .env("GLIBC_TUNABLES", DEBIAN_HUGE_PAGES)
-            // Allows the unstable build-std on a stable compiler.
-            .env("RUSTC_BOOTSTRAP", "1")
-            .env("CARGO_UNSTABLE_BUILD_STD", "std,panic_abort")
-            .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_LINKER", linker)
-            .env_remove("RUSTUP_TOOLCHAIN");
-    }
+    Err(io::Error::other(format!(
+        "wordraft's page needs Rust's WebAssembly target. Install it, then try again:\n  \
+         rustup target add {WASM_TARGET}"
+    )))
 }
 
 /// The parts of the page. Each needs its own cargo call, because cargo unifies features: only the lab may have `mutations`, and the
@@ -230,7 +172,7 @@ pub fn fail(error: &io::Error) {
 /// Where a build script gets the page from.
 pub enum Source {
     Prebuilt(PathBuf),
-    Compiler(WasmTarget),
+    Compiler,
 }
 
 impl Source {
@@ -244,7 +186,7 @@ impl Source {
             let folder = folder.display();
             Err(io::Error::other(format!("{folder} has no index.html. Correct or unset {PAGE_VARIABLE}.")))
         } else {
-            WasmTarget::find().map(Source::Compiler)
+            check_target().map(|()| Source::Compiler)
         }
     }
 
@@ -256,25 +198,22 @@ impl Source {
                 watch(&folder);
                 Ok(folder)
             }
-            Source::Compiler(target) => {
+            Source::Compiler => {
                 PAGE_SOURCES.iter().for_each(|source| watch(&root().join(source)));
-                build_page(&target, out)
+                build_page(out)
             }
         }
     }
 }
 
-fn build_page(target: &WasmTarget, out: &Path) -> io::Result<PathBuf> {
+fn build_page(out: &Path) -> io::Result<PathBuf> {
     let (build, page) = (out.join("target"), out.join("page"));
     if page.exists() {
         std::fs::remove_dir_all(&page)?;
     }
 
-    let compile = |part: Part| {
-        let mut cargo = Command::new(target.cargo());
-        target.prepare(&mut cargo);
-        run_nested(cargo.args(part.build(RELEASE_PROFILE)), &build)
-    };
+    let compile =
+        |part: Part| run_nested(Command::new(current_cargo()).args(part.build(RELEASE_PROFILE)), &build);
     let assemble = |part: Part| {
         let mut cargo = Command::new(current_cargo());
         cargo.args(["run", "--locked", "--package", "page"]).args(RELEASE_TOOL).env("CARGO_INCREMENTAL", "0");
@@ -311,15 +250,4 @@ pub fn current_cargo() -> PathBuf {
 fn root() -> PathBuf {
     let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
     package.ancestors().nth(2).expect("the package is in the repository").to_owned()
-}
-
-/// Where the current compiler looks for the standard library.
-fn library_folder(target: &[&str]) -> Option<PathBuf> {
-    let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
-    printed_path(rustc.args(["--print", "target-libdir"]).args(target))
-}
-
-fn printed_path(command: &mut Command) -> Option<PathBuf> {
-    let output = command.output().ok()?;
-    output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().into())
 }

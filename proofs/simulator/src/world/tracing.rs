@@ -129,7 +129,7 @@ impl World {
     pub(super) fn trace_output(&mut self, node: NodeId, ready: &Ready, message: Option<usize>) {
         let (at, now) = (self.micros(), self.engine.now);
         let Some(Tracing { tracer, observers, outputs }) = &mut self.tracing else { return };
-        postcard::to_io(&(now, node, ready), outputs).expect("a hash takes everything");
+        base::codec::hash(outputs, &(now, node, ready));
         if let (Some(process), Some(observer), Some(member)) =
             (self.engine.process(node), observers.get_mut(&node), tracer.member(node))
         {

@@ -24,7 +24,12 @@ use rustls::sign::CertifiedKey;
 use std::fmt;
 use std::sync::Arc;
 
-fn provider() -> Arc<CryptoProvider> {
+/// The cryptography of all TLS connections.
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but it builds for all our targets without more tools"
+)]
+pub fn provider() -> Arc<CryptoProvider> {
     ring::default_provider().into()
 }
 

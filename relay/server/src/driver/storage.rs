@@ -136,7 +136,7 @@ fn file_backend(path: &Path) -> Result<FileBackend, StorageError> {
     let file = OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)?;
     // A power failure loses a new file, however often it was synced, unless its folder was synced too.
     sync_folder(folder_of(path))?;
-    Ok(FileBackend::new(file)?)
+    Ok(FileBackend::new(file))
 }
 
 pub(super) fn open_log(

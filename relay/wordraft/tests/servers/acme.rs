@@ -64,7 +64,7 @@ impl Site {
 }
 
 fn install_provider() {
-    let _installed = rustls::crypto::ring::default_provider().install_default();
+    testkit::http::install_crypto_provider();
 }
 
 #[tokio::test]

@@ -101,7 +101,7 @@ impl Site {
 }
 
 fn client(place: &Place) -> reqwest::Client {
-    let _installed = rustls::crypto::ring::default_provider().install_default();
+    testkit::http::install_crypto_provider();
     let authority = reqwest::Certificate::from_pem(place.authority.as_bytes()).unwrap();
     reqwest::Client::builder()
         .tls_certs_only([authority])

@@ -359,7 +359,7 @@ async fn pages_of_other_sites_and_rooms_that_cannot_be_are_turned_away() {
 async fn a_request_that_opens_no_socket_gets_an_error_like_all_others() {
     let relay = TestRelay::start(0).await;
     // A relay on this machine only speaks without encryption; the library asks for a provider all the same.
-    let _installed = rustls::crypto::ring::default_provider().install_default();
+    testkit::http::install_crypto_provider();
     for (path, status) in [("lobby", 400), ("Not_A_Room", 404), ("%ff", 400)] {
         let answer = reqwest::get(format!("http://{}/ws/{path}", relay.relay.addr)).await.unwrap();
         assert_eq!(answer.status(), status, "{path}");

@@ -38,7 +38,7 @@ async fn node(relay: &TestRelay, authority: Fingerprint, directory: &Path) -> No
 }
 
 fn browser() -> reqwest::ClientBuilder {
-    let _installed = rustls::crypto::ring::default_provider().install_default();
+    testkit::http::install_crypto_provider();
     Client::builder().redirect(redirect::Policy::none())
 }
 

@@ -65,7 +65,7 @@ mod tests {
 
     #[test]
     fn a_command_is_a_part_of_its_message_and_a_copy_elsewhere() {
-        let message = Bytes::from(postcard::to_stdvec(&Bytes::from_static(b"command")).unwrap());
+        let message = Bytes::from(postcard::to_vec(&Bytes::from_static(b"command")).unwrap());
         let other = message.to_vec();
         let (shared, copied) = decode(message.clone(), |bytes| (decoded(bytes), decoded(&other)));
         assert_eq!((&shared[..], &copied[..]), (&b"command"[..], &b"command"[..]));

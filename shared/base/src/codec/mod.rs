@@ -8,6 +8,7 @@ use bytes::Bytes;
 use postcard::ser_flavors::Flavor;
 use postcard::serialize_with_flavor;
 use serde::{Serialize, de::DeserializeOwned};
+use std::convert::Infallible;
 
 /// Why a frame could not be decoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -52,16 +53,18 @@ pub fn encode<T: Serialize>(version: u8, value: &T) -> Vec<u8> {
 
 /// Appends `value` without a version byte, to encode a large value in parts.
 pub fn append<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
-    let flavor = Append(std::mem::take(bytes));
-    *bytes =
-        serialize_with_flavor(value, flavor).expect("postcard writes every type of this protocol to a Vec");
+    serialize_with_flavor(value, Append(bytes)).expect("postcard writes every type of this protocol");
+}
+
+/// Adds the encoding of `value` to a hash, without holding it in memory.
+pub fn hash<T: Serialize>(hasher: &mut blake3::Hasher, value: &T) {
+    serialize_with_flavor(value, Hashed(hasher)).expect("postcard writes every type of this protocol");
 }
 
 /// Returns the encoded size of `value`, excluding the version byte.
 pub fn encoded_bytes<T: Serialize>(value: &T) -> usize {
     if MEASURES {
-        return postcard::experimental::serialized_size(value)
-            .expect("every type of this protocol has a size");
+        return postcard::serialized_size(value).expect("every type of this protocol has a size");
     }
 
     let mut bytes = Vec::new();
@@ -70,23 +73,46 @@ pub fn encoded_bytes<T: Serialize>(value: &T) -> usize {
 }
 
 /// Appends whole slices to a `Vec`. Postcard's generic flavor appends one byte at a time.
-struct Append(Vec<u8>);
+struct Append<'a>(&'a mut Vec<u8>);
 
-impl Flavor for Append {
-    type Output = Vec<u8>;
+impl Flavor for Append<'_> {
+    type Output = ();
+    type PushError = Infallible;
+    type FinalizeError = Infallible;
 
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), Infallible> {
         self.0.push(byte);
         Ok(())
     }
 
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Infallible> {
         self.0.extend_from_slice(bytes);
         Ok(())
     }
 
-    fn finalize(self) -> postcard::Result<Vec<u8>> {
-        Ok(self.0)
+    fn finalize(self) -> Result<(), Infallible> {
+        Ok(())
+    }
+}
+
+struct Hashed<'a>(&'a mut blake3::Hasher);
+
+impl Flavor for Hashed<'_> {
+    type Output = ();
+    type PushError = Infallible;
+    type FinalizeError = Infallible;
+
+    fn try_push(&mut self, byte: u8) -> Result<(), Infallible> {
+        self.try_extend(&[byte])
+    }
+
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Infallible> {
+        self.0.update(bytes);
+        Ok(())
+    }
+
+    fn finalize(self) -> Result<(), Infallible> {
+        Ok(())
     }
 }
 
@@ -99,10 +125,7 @@ pub fn decode<T: DeserializeOwned>(version: u8, bytes: &[u8], bytes_max: usize) 
     if theirs != version {
         return Err(DecodeError::Version { ours: version, theirs });
     }
-    match postcard::take_from_bytes(body) {
-        Ok((value, [])) => Ok(value),
-        _ => Err(DecodeError::Malformed),
-    }
+    postcard::from_bytes_exact(body).map_err(|_| DecodeError::Malformed)
 }
 
 /// Like [`decode`], but fields that use [`in_place::deserialize`] share the memory of `bytes`.

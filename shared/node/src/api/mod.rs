@@ -457,7 +457,7 @@ mod tests {
         let node = NodeId::from_bytes(*b"0123456789");
         let what = What::LeaderLost { node, name: "Quiet Heron".to_owned(), term: 7 };
         let event = Event::Happened(Happening { at: Time::from_millis(5), what: what.clone() });
-        let bytes = postcard::to_stdvec(&event).unwrap();
+        let bytes = postcard::to_vec(&event).unwrap();
         assert_eq!(postcard::from_bytes(&bytes), Ok(event));
         let json = serde_json::to_value(&what).unwrap();
         assert_eq!(json["leader_lost"]["term"], 7);

@@ -12,8 +12,8 @@ const HEAD_BYTES: usize = 16;
 pub(super) struct Damaged;
 
 pub(super) fn encode<T: Serialize>(body: &T) -> Vec<u8> {
-    let mut frame = postcard::to_extend(body, vec![0; HEAD_BYTES])
-        .expect("postcard writes every type of a recording to a Vec");
+    let mut frame = vec![0; HEAD_BYTES];
+    base::codec::append(&mut frame, body);
     put_head(&mut frame);
     frame
 }

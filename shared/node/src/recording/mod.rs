@@ -125,8 +125,7 @@ struct OutputHasher(blake3::Hasher);
 
 impl OutputHasher {
     fn add(&mut self, ready: &Ready) {
-        postcard::to_io(ready, &mut self.0)
-            .expect("postcard writes every answer of a node, and a hash takes all");
+        base::codec::hash(&mut self.0, ready);
     }
 
     fn so_far(&self) -> Fingerprint {
@@ -311,7 +310,7 @@ impl Reader {
         let Some((body, bytes)) = frame.map_err(|frames::Damaged| ReadError::Damaged { position })? else {
             return Ok(None);
         };
-        let Ok((value, [])) = postcard::take_from_bytes(body) else {
+        let Ok(value) = postcard::from_bytes_exact(body) else {
             return Err(ReadError::NotUnderstood { position });
         };
         self.advance(bytes);

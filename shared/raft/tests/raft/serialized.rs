@@ -15,7 +15,7 @@ fn storage_ops_keep_their_serialized_form() {
         (StorageOp::CompactTo { snapshot, first_kept: Index::new(4) }, &[3, 0, 0, 0, 0, 0, 0, 1, b'b', 4]),
     ];
     for (op, bytes) in cases {
-        assert_eq!(postcard::to_stdvec(&op).unwrap(), bytes);
+        assert_eq!(postcard::to_vec(&op).unwrap(), bytes);
         assert_eq!(postcard::from_bytes::<StorageOp>(bytes).unwrap(), op);
     }
 }

@@ -121,7 +121,7 @@ fn a_report_is_one_json_object() {
 #[test]
 fn summaries_travel_in_the_log() {
     let summary = Summary::of(&table_of(Mode::Unicode, "Ägypten und und\n".as_bytes()), 10);
-    let bytes = postcard::to_stdvec(&summary).unwrap();
+    let bytes = postcard::to_vec(&summary).unwrap();
     assert_eq!(postcard::from_bytes::<Summary>(&bytes).unwrap(), summary);
     assert_eq!(summary.letters.get("a").map(|letter| letter.total), Some(1));
 }

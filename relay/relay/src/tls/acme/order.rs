@@ -238,7 +238,7 @@ impl Http {
     /// `root`: certificates to trust instead of the system's.
     pub fn new(root: Option<&Path>) -> Result<Http, TlsError> {
         // Fails only if a provider is already installed.
-        let _installed = rustls::crypto::ring::default_provider().install_default();
+        let _installed = (*crate::tls::provider()).clone().install_default();
         let mut builder = reqwest::Client::builder().https_only(true).timeout(REQUEST_TIMEOUT);
         if let Some(path) = root {
             let pem = fs::read(path).map_err(|error| TlsError::file(path, error))?;

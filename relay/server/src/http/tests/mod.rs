@@ -37,7 +37,7 @@ impl Server {
 
     async fn start_in(folder: TempDir, token: Option<RoomToken>, node: Option<NodeHandle>) -> Server {
         // The second test of a process finds the provider installed.
-        let _installed = rustls::crypto::ring::default_provider().install_default();
+        let _installed = (*relay::tls::provider()).clone().install_default();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let origin = format!("http://{}", listener.local_addr().unwrap());
         let nodes = node.into_iter().collect();

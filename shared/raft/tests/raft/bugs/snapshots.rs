@@ -8,7 +8,7 @@ use raft::*;
 pub fn a_snapshot_replaces_a_conflicting_tail_and_the_configuration(config: Config) {
     let mut cluster = Cluster::from_disks(small(config), [(1, disk(&[1, 2, 3], &[1, 2, 2, 2, 2], 2))]);
     let membership = Membership { voters: ids(&[1, 4, 5]), ..Membership::default() };
-    let data = Bytes::from(postcard::to_stdvec(&vec![(3u64, 3u64, b"three".to_vec())]).unwrap());
+    let data = Bytes::from(postcard::to_vec(&vec![(3u64, 3u64, b"three".to_vec())]).unwrap());
     let chunk = SnapshotChunk {
         meta: SnapshotMeta { last: Position::new(3, 4), membership: membership.clone() },
         digest: base::ids::Hash::of(&data),

@@ -162,7 +162,7 @@ impl Cluster {
     pub fn compact(&mut self, id: NodeId) {
         let node = &self.nodes[&id];
         let applied = node.raft.as_ref().unwrap().status().delivered;
-        let data = Bytes::from(postcard::to_stdvec(&node.applied).unwrap());
+        let data = Bytes::from(postcard::to_vec(&node.applied).unwrap());
         let _nothing_new = self.with(id, |raft, now| raft.compact(now, applied, data));
     }
 

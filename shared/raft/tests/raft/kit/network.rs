@@ -68,7 +68,7 @@ impl Network {
 
     pub fn send(&mut self, now: Time, from: NodeId, to: NodeId, message: Message) {
         // Round-trip each message through its wire encoding, as a real transport would.
-        let bytes = postcard::to_stdvec(&message).expect("every message can be written");
+        let bytes = postcard::to_vec(&message).expect("every message can be written");
         let message: Message = postcard::from_bytes(&bytes).expect("and read back");
         if self.keeps_sent {
             self.sent.push((from, to, message.clone()));

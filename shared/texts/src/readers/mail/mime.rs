@@ -1,7 +1,7 @@
 //! Selects and decodes the parts of a MIME message that a mail program displays.
 //!
-//! `mail_parser` parses the headers. The parts are split here, because its message parser limits neither their number nor
-//! their depth, decodes every attachment, and does not detect undeclared encodings.
+//! `mail_parser` parses the headers. The parts are split here, because mail programs also display messages with badly
+//! folded headers, a missing blank line or a footer after the encoded text, and because files hold several messages in a row.
 
 use crate::input::bytes::normalize_newlines;
 use crate::input::decode::Decoded;
@@ -12,10 +12,7 @@ use crate::readers::mail::lines::is_header_line;
 use crate::records::writer::TextWriter;
 use base::limits;
 use encoding_rs::{Encoding, UTF_8};
-use mail_parser::decoders::base64::base64_decode;
-use mail_parser::decoders::charsets::map::charset_decoder;
-use mail_parser::{Message, MessageParser, MimeHeaders as _};
-use quoted_printable::ParseMode;
+use mail_parser::{Charset, Encoding as Transfer, Message, MessageParser};
 use std::borrow::Cow;
 
 #[derive(Default)]
@@ -71,7 +68,8 @@ impl<'a> Content<'a> {
             && headers
                 .and_then(|headers| headers.content_disposition())
                 .is_some_and(|how| how.is_attachment());
-        let transfer = headers.and_then(|headers| headers.content_transfer_encoding()).unwrap_or_default();
+        let transfer =
+            headers.and_then(|headers| headers.root_part().content_transfer_encoding()).unwrap_or_default();
         let transfer = transfer.trim().to_ascii_lowercase();
         let (parts, rest) = parameter("boundary")
             .filter(|_| matches!(media_type, Some(("multipart", _))))
@@ -104,7 +102,7 @@ impl<'a> Content<'a> {
             ("text", subtype @ ("plain" | "html" | "enriched" | "markdown")) | ("multipart", subtype) => {
                 let bytes = match transfer.as_str() {
                     "base64" => decode_base64(body).into(),
-                    "quoted-printable" => decode_quoted_printable(body).into(),
+                    "quoted-printable" => Transfer::QuotedPrintable.decode(body),
                     _ => Cow::Borrowed(body),
                 };
                 if !bytes.trim_ascii().is_empty() {
@@ -149,8 +147,9 @@ impl Body<'_> {
             if encoding::names_ascii(self.charset.as_bytes()) { b"" } else { self.charset.as_bytes() };
         let declared = Encoding::for_label_no_replacement(label);
         // Mail also uses encodings that the web does not, such as UTF-7.
-        let converted =
-            charset_decoder(label).filter(|_| declared.is_none()).map(|decode| decode(&self.bytes));
+        let converted = Charset::from_label(label)
+            .filter(|_| declared.is_none())
+            .map(|charset| charset.decode(&self.bytes));
         let declared = declared.or_else(|| self.is_html.then(|| html::declared_encoding(&self.bytes))?);
         let specified = specified.filter(|_| declared.is_none_or(|own| own == UTF_8));
         let mut text = match &converted {
@@ -258,25 +257,10 @@ fn decode_base64(body: &[u8]) -> Vec<u8> {
         line.trim_ascii().iter().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(byte))
     };
     let (encoded, rest) = body.split_at(lines(body).take_while(is_encoded).map(<[u8]>::len).sum());
-    let mut bytes = base64_decode(&[encoded, b"=="].concat()).unwrap_or_default();
+    let mut bytes = Transfer::Base64.decode(encoded).into_owned();
     if !rest.is_empty() {
         bytes.push(b'\n');
         bytes.extend(rest);
     }
     bytes
-}
-
-/// Keeps an unescaped `=`, and the bytes that a sender has failed to escape.
-fn decode_quoted_printable(body: &[u8]) -> Vec<u8> {
-    // The decoder would drop such bytes, which are often letters.
-    let mut escaped = Vec::with_capacity(body.len());
-    for &byte in body {
-        if matches!(byte, b'\t' | b'\n' | b'\r' | b' '..=b'~') {
-            escaped.push(byte);
-        } else {
-            escaped.push(b'=');
-            escaped.extend(base::digits::hex(&[byte]).bytes());
-        }
-    }
-    quoted_printable::decode(escaped, ParseMode::Robust).expect("only the strict mode rejects input")
 }
