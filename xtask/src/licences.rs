@@ -46,7 +46,7 @@ const BUNDLED: [Bundled; 3] = [
     },
     Bundled {
         title: "Stopwords ISO",
-        crates: &["stop-words v0.9.0", "stop-words v0.10.1"],
+        crates: &["stop-words v0.9.0", "stop-words v0.10.2"],
         notice: include_str!("../notices/stopwords-iso.txt"),
     },
     // From the npm package swagger-ui-dist 5.32.6: `NOTICE`, `swagger-ui-bundle.js.LICENSE.txt` and the comment in `swagger-ui.css`.

@@ -60,7 +60,7 @@ impl OpfsFile {
     }
 
     pub fn bytes(&self) -> Result<u64, io::Error> {
-        self.backend().len()
+        Ok(self.backend().len()?)
     }
 
     /// The whole content, for small files.
@@ -75,7 +75,7 @@ impl OpfsFile {
         let backend = self.backend();
         backend.set_len(bytes.len() as u64)?;
         backend.write(0, bytes)?;
-        backend.sync_data()
+        Ok(backend.sync_data()?)
     }
 
     pub fn clear(&self) -> Result<(), io::Error> {
