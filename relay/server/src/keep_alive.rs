@@ -1,7 +1,7 @@
 //! Timeouts of HTTP connections: a short one for receiving a request's headers, and a long one between two requests.
 //!
 //! hyper has one timeout for both. It starts a timer when it begins to wait for a request; this timer switches from the long timeout
-//! to the short one when the first byte arrives. While it runs, the connection is [`Idle`].
+//! to the short one when the first byte arrives. Until the request is complete, the connection is [`Idle`].
 
 use super::listener::Bounds;
 use base::limits;
@@ -33,15 +33,27 @@ pub type IsEventStream = Arc<AtomicBool>;
 /// Gives the client of a stalled watch time to read the event that says where to resume.
 const EVENT_STREAM_STALL_MAX: Duration = limits::WATCH_STALL_MAX.saturating_mul(2);
 
+/// A connection's place among the [`Idle`] ones, while it has one.
+#[derive(Clone, Debug, Default)]
+pub struct Waiting(Arc<Mutex<Option<Eviction>>>);
+
+impl Waiting {
+    /// Must be called when a request has arrived. hyper keeps its timer for the next one, so that cannot tell.
+    pub fn end(&self) {
+        *self.0.lock() = None;
+    }
+}
+
 /// Wraps a connection, and returns the timer to give to hyper.
 pub fn watched<S: AsyncRead + AsyncWrite + Unpin>(
     stream: S,
     bounds: Bounds,
     idle: Arc<Idle>,
+    waiting: Waiting,
     is_event_stream: IsEventStream,
 ) -> (TokioIo<Watched<S>>, Timer) {
     let begun = Begun::default();
-    let timer = Timer { bounds, idle, begun: begun.clone(), has_served: AtomicBool::new(false) };
+    let timer = Timer { bounds, idle, waiting, begun: begun.clone(), has_served: AtomicBool::new(false) };
     (TokioIo::new(Watched { stream, begun, is_event_stream, stall: None }), timer)
 }
 
@@ -121,6 +133,7 @@ impl<S> Watched<S> {
 pub struct Timer {
     bounds: Bounds,
     idle: Arc<Idle>,
+    waiting: Waiting,
     begun: Begun,
     /// False until the first request, which gets only the short timeout.
     has_served: AtomicBool,
@@ -131,12 +144,13 @@ impl rt::Timer for Timer {
         let has_served = self.has_served.swap(true, Ordering::Relaxed);
         self.begun.store(!has_served, Ordering::Relaxed);
         let Bounds { header_time_max, idle_time_max, .. } = self.bounds;
+        *self.waiting.0.lock() = Some(self.idle.enter());
         Box::pin(Silence {
             begun: self.begun.clone(),
             header_time_max,
             idle: Box::pin(sleep(idle_time_max)),
             header: None,
-            eviction: self.idle.enter(),
+            waiting: self.waiting.clone(),
         })
     }
 
@@ -152,7 +166,7 @@ struct Silence {
     idle: Pin<Box<Sleep>>,
     /// Starts with the request's first byte.
     header: Option<Pin<Box<Sleep>>>,
-    eviction: Eviction,
+    waiting: Waiting,
 }
 
 impl rt::Sleep for Silence {}
@@ -161,7 +175,8 @@ impl Future for Silence {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        if Pin::new(&mut self.eviction).poll(context).is_ready() {
+        if self.waiting.0.lock().as_mut().is_some_and(|eviction| Pin::new(eviction).poll(context).is_ready())
+        {
             return Poll::Ready(());
         }
         if !self.begun.load(Ordering::Relaxed) {

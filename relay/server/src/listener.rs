@@ -3,7 +3,7 @@
 use crate::http::keep_alive::UNBUFFERED;
 use crate::http::origin::Admission;
 use crate::http::{ApiResult, Delivered, Reason, access, body, cross_origin, events, page};
-use crate::keep_alive::{self, Idle, IsEventStream};
+use crate::keep_alive::{self, Idle, IsEventStream, Waiting};
 use crate::quotas;
 use axum::Router;
 use axum::body::Body;
@@ -201,9 +201,16 @@ impl Connection {
 
     async fn serve(self, stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static, routes: Router) {
         let (is_event_stream, mut stopped) = (IsEventStream::default(), self.stopped.clone());
-        let (stream, timer) =
-            keep_alive::watched(stream, self.bounds, self.idle.clone(), is_event_stream.clone());
+        let waiting = Waiting::default();
+        let (stream, timer) = keep_alive::watched(
+            stream,
+            self.bounds,
+            self.idle.clone(),
+            waiting.clone(),
+            is_event_stream.clone(),
+        );
         let service = service_fn(|request| {
+            waiting.end();
             let (answer, is_event_stream) = (self.answer(routes.clone(), request), &is_event_stream);
             async move {
                 let response = answer.await;
