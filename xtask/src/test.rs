@@ -66,7 +66,7 @@ impl Selection {
                 return Err(format!("test does not take \"{}\"", arguments.join(" ")));
             }
             _ => {
-                // Scripts for earlier releases rely on the whole suite to test the released page and its size.
+                // The whole suite tests the page that users get. Only its shards save the time to build that.
                 if arguments.contains(&"browser") {
                     arguments.retain(|name| *name != "released-page");
                     arguments.insert(0, "released-page");

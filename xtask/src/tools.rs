@@ -10,7 +10,7 @@ use std::process::Command;
 
 const TRUNK: Tool = Tool {
     arguments: &["--no-default-features"],
-    // The oldest version that Trunk.toml accepts. 0.22 needs a newer compiler than the oldest that we support.
+    // The oldest version that Trunk.toml accepts. Unlike 0.22, it is on conda-forge, which saves minutes of compiling.
     ..Tool::new(&["trunk"], "0.21.14", "it serves and rebuilds the page during development")
 };
 

@@ -161,7 +161,7 @@ fn folders(data: &Path) -> io::Result<Vec<PathBuf>> {
     for entry in fs::read_dir(data)? {
         let path = entry?.path();
         let is_node = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("node-"));
-        folders.extend(Some(path).filter(|_| is_node));
+        folders.extend(is_node.then_some(path));
     }
     Ok(folders)
 }

@@ -90,7 +90,7 @@ async fn start_with_http(
     };
     let open_to = match &public_url {
         Some(url) => Some(url.as_str().to_owned()),
-        None => Some(address.to_string()).filter(|_| !address.ip().is_loopback()),
+        None => (!address.ip().is_loopback()).then_some(address.to_string()),
     };
     if let Some(address) = open_to.filter(|_| token.is_none()) {
         return Err(StandaloneError::SecretNeeded { address });

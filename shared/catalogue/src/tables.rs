@@ -63,7 +63,7 @@ impl Catalogue {
         let table = *self.tables.range(rows_of(row)).next()?;
         self.table(table)?.record.group_of(serial_of(table, row))?;
         let is_deleted = self.row_edits.get(&row).is_some_and(|edit| edit.is_deleted);
-        Some(table).filter(|_| !is_deleted && self.why_trashed(table).is_none())
+        (!is_deleted && self.why_trashed(table).is_none()).then_some(table)
     }
 
     pub fn edits_of(&self, table: DocumentId) -> impl Iterator<Item = (&DocumentId, &RowEdit)> {

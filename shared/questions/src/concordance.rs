@@ -170,7 +170,7 @@ impl Question for Find {
         let may_stop = listed.is_some() && sort == Sort::Text && sampling.is_none();
         let starts_late = request.after.as_ref().is_some_and(|after| (after.text, after.at) != (0, 0));
         let is_partial = may_stop && (starts_late || all.len() >= request.limit);
-        let hits = Some(all.hits).filter(|_| !is_partial);
+        let hits = (!is_partial).then_some(all.hits);
         let has_more = listed.is_some() && all.len() > options.limit;
         let lines: Vec<_> = all.into_lines().take(options.limit).collect();
         let cursor = lines.last().filter(|_| has_more).map(|(key, _)| {

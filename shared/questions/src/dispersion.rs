@@ -264,7 +264,7 @@ impl<'a> Figures<'a> {
                     let list = &rows.expect("only a list of rows has slots").list;
                     (
                         list.length(slot).into(),
-                        Some((list, list.table_of(slot))).filter(|_| !self.items.are_listed()),
+                        (!self.items.are_listed()).then_some((list, list.table_of(slot))),
                     )
                 }
             };

@@ -344,7 +344,7 @@ impl SnapshotTransfer {
 
     fn has_timed_out(&self, config: &Config, now: Time) -> bool {
         let bytes = config.snapshot_chunk_bytes.min((self.total() - self.acked) as usize);
-        self.timer.has_expired(Some(bytes).filter(|_| self.is_costly()), config.heartbeat_interval, now)
+        self.timer.has_expired(self.is_costly().then_some(bytes), config.heartbeat_interval, now)
     }
 
     fn retransmit(&mut self, now: Time) {

@@ -239,7 +239,7 @@ impl LogStore {
             }
             self.journal.add_to_draft(&record)?;
             written += record.len();
-            self.compaction = Some(at).filter(|_| !is_last);
+            self.compaction = (!is_last).then_some(at);
             if is_last {
                 self.journal.publish()?;
             }

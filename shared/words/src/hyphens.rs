@@ -68,7 +68,7 @@ fn part_before(mode: Mode, text: &[u8], hyphen: usize) -> Option<(usize, Vec<u8>
     // Skip trailing combining marks.
     let letter = last.chars().rev().find(|letter| !is_combining_mark(*letter));
     let is_part = is_word && letter.is_some_and(is_lowercase);
-    let mut part = Some((hyphen - last.len(), only_word(mode, last)?)).filter(|_| is_part)?;
+    let mut part = is_part.then_some((hyphen - last.len(), only_word(mode, last)?))?;
     // The segment may be only the end of a formula or compound.
     for_each_token(mode, near.as_bytes(), |word, at| part = (hyphen - near.len() + at.start, word.to_vec()));
     Some(part)

@@ -243,5 +243,5 @@ fn after_refusal(step: Step, error: &RequestError) -> Option<Step> {
         Step::CountReport { .. } => error.code == ErrorCode::Reused,
         _ => false,
     };
-    Some(step).filter(|_| !is_done)
+    (!is_done).then_some(step)
 }

@@ -78,7 +78,7 @@ impl World {
         let procedure = if is_for_room { Procedure::draw_for_room(rng) } else { Procedure::draw(setup, rng) };
         if procedure != Procedure::Restore || self.operator.backup.is_some() {
             self.operator.steps = procedure.steps(&machines, unused, &mut self.operator.rng).into();
-            self.operator.procedure = Some(procedure).filter(|_| !self.operator.steps.is_empty());
+            self.operator.procedure = (!self.operator.steps.is_empty()).then_some(procedure);
         }
     }
 

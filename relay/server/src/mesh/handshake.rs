@@ -132,7 +132,7 @@ impl Mesh {
     fn tokens(&self, relay: RelayId) -> Vec<RoomToken> {
         let secrets = &self.options.secrets;
         let is_known = self.hub.knows(relay);
-        let current = Some(secrets.key()).filter(|_| is_known || !secrets.is_outdated());
+        let current = (is_known || !secrets.is_outdated()).then_some(secrets.key());
         current.into_iter().chain(secrets.former().filter(|_| is_known)).map(RoomToken::member).collect()
     }
 

@@ -106,7 +106,8 @@ impl CountOptions {
         let settings = self.reading.local(self.shared.common.mode, self.threads, self.fields.clone())?;
         let ((counted, warnings), refused) =
             input::read("counting", input::all(self.files.clone())?, settings, |files| {
-                let counted = Some(count(files)?).filter(|_| files.texts_read() > 0);
+                let counted = count(files)?;
+                let counted = (files.texts_read() > 0).then_some(counted);
                 Ok((counted, files.take_warnings()))
             })?;
         print_warnings(&warnings);

@@ -84,8 +84,8 @@ impl Reading {
     ) -> Result<Local, Failure> {
         self.check()?;
         let column = self.column.clone().map(|name| TextColumn { name, by_row: self.rows });
-        let reading = Some(Options { encoding: self.encoding, column })
-            .filter(|_| self.taken_as != Some(TakenAs::Plain));
+        let reading =
+            (self.taken_as != Some(TakenAs::Plain)).then_some(Options { encoding: self.encoding, column });
         let settings = Settings { mode, reading, fields, threads };
         Ok(Local { settings, sheet: self.sheet.clone(), genre: self.taken_as.and_then(TakenAs::genre) })
     }

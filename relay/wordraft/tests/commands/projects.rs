@@ -235,7 +235,7 @@ async fn swapped_evicted_and_growing_files_each_settle_by_themselves() {
     talks.write("later.txt", "later");
 
     let record = async {
-        for length in 1.. {
+        for length in 1..usize::MAX {
             talks.write("interview.wav", &format!("RIFF\0\0\0\0WAVEfmt {}", "\0".repeat(length)));
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

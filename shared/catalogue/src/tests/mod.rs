@@ -182,7 +182,7 @@ impl Room {
     /// `None` after a conflict.
     fn commit(&mut self, Planned { id, text, plan }: Planned) -> Option<Report> {
         let is_new = plan.report.upload == Some((id, Fate::Added));
-        if !self.catalogue.admits(&plan.commit, Some(id).filter(|_| is_new), &self.shelf) {
+        if !self.catalogue.admits(&plan.commit, is_new.then_some(id), &self.shelf) {
             return None;
         }
         if is_new {

@@ -115,7 +115,7 @@ impl<'a, C: Corpus> View<'a, C> {
     }
 
     fn undivided(&self) -> Option<&Flat<'a, C>> {
-        Some(&self.corpus).filter(|_| self.division.is_none())
+        self.division.is_none().then_some(&self.corpus)
     }
 }
 

@@ -208,7 +208,7 @@ impl Field {
             // An order that the user has stated is not swapped for single values.
             let date =
                 Date::read(value, spelling).filter(|_| order.is_none_or(|order| order.read(value).is_some()));
-            let Some(date) = date else { return Some(ValueKey::of(value)).filter(|_| period.is_none()) };
+            let Some(date) = date else { return period.is_none().then_some(ValueKey::of(value)) };
             if doubt.is_none() {
                 doubt = doubtful_year(field, value, &date);
             }
@@ -251,7 +251,7 @@ impl Field {
         keys.zip(&self.values).find_map(|(key, value)| {
             let value = value.written.as_deref()?;
             let first = *seen.entry(key).or_insert(value);
-            Some([first, value]).filter(|_| first != value && normalised(first) != normalised(value))
+            (first != value && normalised(first) != normalised(value)).then_some([first, value])
         })
     }
 

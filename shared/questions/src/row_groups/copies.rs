@@ -76,7 +76,7 @@ pub fn find(list: &RowList) -> Vec<Copy> {
                     are_one_table([newer.table, row.table])
                         && !differ_in_typed_fields(list, [newer.slot, row.slot])
                 });
-                equal.extend(Some(*row).filter(|_| is_copy));
+                equal.extend(is_copy.then_some(*row));
                 !is_copy
             });
             if equal.len() > 1 {

@@ -81,7 +81,7 @@ impl Hashed {
             are_whole &= table.slots[at].1 == 0;
             table.slots[at] = (hash, number);
         }
-        Some(table).filter(|_| are_whole)
+        are_whole.then_some(table)
     }
 
     /// The slot that has this hash, or else a free one.

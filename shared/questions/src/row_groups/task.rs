@@ -173,7 +173,7 @@ impl<'a> Worker<'a> {
             }),
             Task::Tally { words, needs_sizes, .. } if *needs_sizes || !words.is_empty() => {
                 self.words.search(&texts, picks, &mut |pick, words, found| {
-                    sizes.extend(Some((pick.index, words)).filter(|_| words > 0));
+                    sizes.extend((words > 0).then_some((pick.index, words)));
                     for (term, times) in found {
                         hits.entry(*term).or_default().push((pick.index, *times));
                     }

@@ -162,7 +162,7 @@ fn table(rng: &mut Rng, number: u8, groups: &mut Vec<Bytes>) -> (SourceTable, Ve
         full.extend(builder.push(
             contents[row as usize].as_bytes(),
             row + 2,
-            Some(&*name).filter(|_| rng.below(10) < named),
+            (rng.below(10) < named).then_some(&*name),
             cells,
         ));
     }

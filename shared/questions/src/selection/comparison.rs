@@ -47,7 +47,7 @@ impl Relation {
             Relation::AtMost => bound.end,
         };
         let is_across = date.start < limit && limit < date.end;
-        Some(date.end <= limit).filter(|_| !is_across)
+        (!is_across).then_some(date.end <= limit)
     }
 }
 
@@ -85,7 +85,7 @@ impl<'a> Comparison<'a> {
     }
 
     fn each(&self, mut test: impl FnMut(&str) -> Truth) -> Vec<Truth> {
-        let without_value = Some(false).filter(|_| self.relation == Relation::Equal);
+        let without_value = (self.relation == Relation::Equal).then_some(false);
         self.values.iter().map(|(value, _)| value.map_or(without_value, &mut test)).collect()
     }
 
@@ -155,7 +155,7 @@ impl<'a> Comparison<'a> {
         let warning = format!(
             "the values of {name} are compared as decimal numbers. For versions, write {name}:code instead of {name}"
         );
-        Some(warning).filter(|_| differs)
+        differs.then_some(warning)
     }
 
     fn compare_number(&self, value: &str, bound: f64, least: f64) -> Truth {

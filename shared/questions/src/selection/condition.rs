@@ -212,9 +212,8 @@ mod tests {
 
     /// An empty value is a missing one.
     fn texts_with(values: &str, separator: char) -> Vec<Fields> {
-        let text = |value: &str| {
-            Fields::from_iter(Some(("date".into(), value.into())).filter(|_| !value.is_empty()))
-        };
+        let text =
+            |value: &str| Fields::from_iter((!value.is_empty()).then_some(("date".into(), value.into())));
         values.split(separator).map(text).collect()
     }
 

@@ -57,7 +57,7 @@ impl<'a> Quoted<'a> {
             rest = more;
             values.push(take_value(&mut rest)?);
         }
-        Some((Quoted { name, sign, values }, rest)).filter(|_| !sign.is_empty())
+        (!sign.is_empty()).then_some((Quoted { name, sign, values }, rest))
     }
 }
 

@@ -177,7 +177,9 @@ fn is_utf_32(head: &[u8]) -> bool {
     let is = |read: fn([u8; 4]) -> u32| {
         head.len() >= 8
             && head
-                .chunks_exact(4)
+                .as_chunks::<4>()
+                .0
+                .iter()
                 .all(|unit| matches!(read([unit[0], unit[1], unit[2], unit[3]]), 9..=0x10_FFFF))
     };
     is(u32::from_le_bytes) || is(u32::from_be_bytes)

@@ -16,7 +16,7 @@ impl Share {
 
     /// `None` unless `index`, which counts from 0, is less than `count`.
     pub fn new(index: u32, count: u32) -> Option<Share> {
-        Some(Share { index, count: NonZeroU32::new(count)? }).filter(|_| index < count)
+        (index < count).then_some(Share { index, count: NonZeroU32::new(count)? })
     }
 
     pub(crate) fn is_first(self) -> bool {

@@ -33,7 +33,7 @@ impl<'a> Article<'a> {
         let mut article = Article::default();
         article.add_all(TEXT, lines);
         let is_cover = may_be_cover && lines.iter().map(|line| line.len()).sum::<usize>() <= COVER_BYTES_MAX;
-        Some(article).filter(|_| !lines.is_empty() && !is_cover)
+        (!lines.is_empty() && !is_cover).then_some(article)
     }
 
     fn add(&mut self, column: &'static str, line: &'a str) {

@@ -252,7 +252,7 @@ impl Output for Tables {
                         !header.is_empty() && names.iter().filter(|other| *other == header).count() == 1;
                     let label = labels.get(number).filter(|label| *label != header && !label.is_empty());
                     let label = label
-                        .or(Some(header).filter(|_| !is_unique))
+                        .or((!is_unique).then_some(header))
                         .map_or(String::new(), |label| field_value(label));
                     let name = if is_unique { field_value(header) } else { (number + 1).to_string() };
                     table.columns.push(Column { name, label, ..Column::default() });

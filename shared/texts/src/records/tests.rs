@@ -12,7 +12,7 @@ pub fn extract(
     by_row: bool,
     sheet: Option<&str>,
 ) -> Result<Collected, Refusal> {
-    let column = Some(TextColumn { name: column.into(), by_row }).filter(|_| !column.is_empty());
+    let column = (!column.is_empty()).then_some(TextColumn { name: column.into(), by_row });
     let mut texts = Collected::default();
     let extraction = Extraction::new(Options { encoding: None, column }, sheet.map(str::to_owned));
     extraction.read(name, file.as_ref(), &mut texts).map(|()| texts)

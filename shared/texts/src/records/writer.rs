@@ -94,7 +94,7 @@ impl<'a> TextWriter<'a> {
     /// Stops holding back. Returns the text so far, unless some of it had to be passed on.
     pub fn release(&mut self) -> Option<&str> {
         let is_held = std::mem::take(&mut self.held_bytes_max) > 0;
-        Some(self.piece.as_str()).filter(|_| is_held)
+        is_held.then_some(self.piece.as_str())
     }
 
     /// Takes back the text that [`TextWriter::release`] has returned, so that another can be written.

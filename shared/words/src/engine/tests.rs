@@ -114,7 +114,7 @@ fn words_that_meet_under_every_factor_are_counted() {
     let mut keys: Keys<[u64; 2]> = Keys::new();
     let mut text = Vec::new();
     for (&a, &b) in allowed.iter().flat_map(|a| allowed.iter().map(move |b| (a, b))) {
-        for low in [b'a', b'!'] {
+        for low in *b"a!" {
             let word =
                 [b'x', b'x', b'x', b'x', b'x', b'x', low, a, b'y', b'y', b'y', b'y', b'y', b'y', b'z', b];
             let (key, _) = word.as_chunks();

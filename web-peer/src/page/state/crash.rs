@@ -158,7 +158,7 @@ impl Runner {
 
         experiment.total = Some(self.until("the count", |model| total_of(model, job)).await??);
         let has_caught_up = |model: &Model| match model.member(crashed.node).filter(|member| member.online) {
-            Some(member) => Some(true).filter(|_| member.lag == 0 && member.term > crashed.term),
+            Some(member) => (member.lag == 0 && member.term > crashed.term).then_some(true),
             None => Some(false),
         };
         experiment.has_returned = self.until(&format!("{} to catch up", crashed.name), has_caught_up).await?;
@@ -251,7 +251,7 @@ fn leader_to_crash(model: &Model, job: JobId) -> Option<Member> {
     let progress = model.progress.get(&job)?;
     let is_due = has_parts(model, job, leader.node) && progress.tasks_done >= PARTS_BEFORE_CRASH
         || 2 * progress.tasks_done >= progress.tasks.max(1);
-    Some(leader).filter(|_| is_due)
+    is_due.then_some(leader)
 }
 
 fn successor(model: &Model, crashed: &Member) -> Option<Member> {

@@ -165,9 +165,7 @@ impl Scanner {
         let content = hash_of(path).inspect_err(|error| self.warn(name, error)).ok()?;
         let refused_with =
             known.filter(|known| known.content == content).and_then(|known| known.refused_with);
-        stamps
-            .0
-            .insert(key_of(name), Hashed { stamp: Some(stamp).filter(|_| is_final), content, refused_with });
+        stamps.0.insert(key_of(name), Hashed { stamp: is_final.then_some(stamp), content, refused_with });
         Some(content)
     }
 

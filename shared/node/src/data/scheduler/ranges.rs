@@ -307,7 +307,7 @@ mod tests {
             check(range, &|reduced| reduced.documents[1].unique = 4, false);
             check(range, &|reduced| reduced.summary.totals.total += 1, false);
             check(range, &|reduced| reduced.summary.top.push(reduced.summary.top[0].clone()), false);
-            check(range, &|reduced| reduced.summary.max = Some(word(&[[b'z', b'0'][range]])), false);
+            check(range, &|reduced| reduced.summary.max = Some(word(&[b"z0"[range]])), false);
             let block = |bytes| BlockRef { hash: base::ids::Hash::of(b""), bytes };
             check(range, &|reduced| reduced.table.push(block(limits::TABLE_BLOCK_BYTES as u32)), true);
             check(range, &|reduced| reduced.table.push(block(limits::TABLE_BLOCK_BYTES as u32 + 1)), false);

@@ -87,7 +87,7 @@ fn a_committed_upload_is_closed() {
     let upload = story.upload;
     let document = story.store(upload);
     story.ask(3, UploadRequest::Finish { upload, origin: None });
-    let [submission] = story.desk.env.submissions.drain(..).collect::<Vec<_>>().try_into().unwrap();
+    let [submission] = std::mem::take(&mut story.desk.env.submissions).try_into().unwrap();
     story.desk.apply(submission.command);
     story.uploads.document_added(&mut story.desk.context(), document);
     assert_eq!(story.replies(), [], "the log answers");
@@ -140,7 +140,7 @@ fn a_concurrent_retry_of_an_upload_gives_the_same_document() {
     assert_eq!(story.store(first), document);
     let again = story.open(Some(document));
     story.ask(3, UploadRequest::Finish { upload: first, origin: None });
-    let [submission] = story.desk.env.submissions.drain(..).collect::<Vec<_>>().try_into().unwrap();
+    let [submission] = std::mem::take(&mut story.desk.env.submissions).try_into().unwrap();
     let command = submission.command.clone();
     story.desk.apply(submission.command);
     story.uploads.document_added(&mut story.desk.context(), document);
@@ -148,7 +148,7 @@ fn a_concurrent_retry_of_an_upload_gives_the_same_document() {
     assert_eq!(story.store(again), document);
     story.ask(4, UploadRequest::Finish { upload: again, origin: None });
     assert_eq!(story.replies(), [], "the log answers");
-    let [submission] = story.desk.env.submissions.drain(..).collect::<Vec<_>>().try_into().unwrap();
+    let [submission] = std::mem::take(&mut story.desk.env.submissions).try_into().unwrap();
     assert_eq!((submission.command, submission.request), (command, Some(RequestId(4))));
     assert!(story.uploads.uploads.is_empty());
 }

@@ -39,7 +39,7 @@ pub fn declaration(sample: &[u8]) -> Option<(usize, u8)> {
     let line = sample.split(is_line_end).next()?;
     let (key, value) = line.strip_prefix(b"\"").unwrap_or(line).split_at_checked(4)?;
     let is_declaration = key.eq_ignore_ascii_case(b"sep=") && !value.iter().any(u8::is_ascii_alphanumeric);
-    Some((line.len(), *value.first()?)).filter(|_| is_declaration)
+    is_declaration.then_some((line.len(), *value.first()?))
 }
 
 impl Guess {
@@ -55,7 +55,7 @@ impl Guess {
             let is_escaped = has(b"\\\"") || has(b"\\'") || has(&[b'\\', delimiter]);
             let is_quote =
                 |quote: &u8| *quote == b'"' || has(&[delimiter, *quote]) && delimiter != ONE_COLUMN;
-            for quote in [b'\'', b'"'].into_iter().filter(is_quote) {
+            for quote in b"'\"".iter().copied().filter(is_quote) {
                 dialects.extend(is_escaped.then_some(Dialect { delimiter, quote, has_escapes: true }));
                 dialects.push(Dialect { delimiter, quote, has_escapes: false });
             }

@@ -111,7 +111,7 @@ impl Runs {
         parse: impl Fn(&[u8]) -> Option<Properties>,
     ) -> Runs {
         let mut runs = Vec::new();
-        for page in pages.into_iter().filter_map(|number| main.chunks_exact(PAGE_BYTES).nth(number)) {
+        for page in pages.into_iter().filter_map(|number| main.as_chunks::<PAGE_BYTES>().0.get(number)) {
             let count = usize::from(page[PAGE_BYTES - 1]);
             runs.extend((0..count).filter_map(|at| {
                 let entry = 2 * usize::from(*page.get(4 * (count + 1) + slot_bytes * at)?);

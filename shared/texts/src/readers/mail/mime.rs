@@ -68,9 +68,8 @@ impl<'a> Content<'a> {
             && headers
                 .and_then(|headers| headers.content_disposition())
                 .is_some_and(|how| how.is_attachment());
-        let transfer =
-            headers.and_then(|headers| headers.root_part().content_transfer_encoding()).unwrap_or_default();
-        let transfer = transfer.trim().to_ascii_lowercase();
+        let transfer = headers.and_then(|headers| headers.root_part().content_transfer_encoding());
+        let transfer = transfer.unwrap_or_default().trim().to_ascii_lowercase();
         let (parts, rest) = parameter("boundary")
             .filter(|_| matches!(media_type, Some(("multipart", _))))
             .map(|boundary| split_parts(body, boundary))

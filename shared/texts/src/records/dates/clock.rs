@@ -38,7 +38,7 @@ fn after_separator(rest: &str, follows_date: bool) -> Option<&str> {
     }
     let unit = || rest.trim_start().strip_prefix('h').or(rest.trim_start().strip_prefix("min"));
     let after = rest.strip_prefix('.').or_else(|| unit().map(str::trim_start))?;
-    Some(after).filter(|_| follows_date && after.bytes().take_while(u8::is_ascii_digit).count() == 2)
+    (follows_date && after.bytes().take_while(u8::is_ascii_digit).count() == 2).then_some(after)
 }
 
 /// Reads `pm`, `p.m.` and `p. m.`, or a word such as `下午`.

@@ -105,7 +105,7 @@ pub fn use_selection(model: &Model, which: &str) -> Selection {
     let name =
         use_memo((which.to_owned(), asked, model.is_loaded, model.summary.is_some()), |_| {
             match which.parse().ok().and_then(|id| model.jobs.get(&id)) {
-                Some(job) => Some(model.title_of(job)).filter(|_| !model.is_of_all_texts(job)),
+                Some(job) => (!model.is_of_all_texts(job)).then_some(model.title_of(job)),
                 None => Chosen::read(which, &model.fields_of_texts()).name(&model.texts()),
             }
         });

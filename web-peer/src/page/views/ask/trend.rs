@@ -143,7 +143,7 @@ pub fn Trend(props: &Props) -> Html {
     let mixes_acts = is_overview && plays::mixes_acts(&props.fields, by, &Chosen::read(texts, &props.fields));
     let has_changes = is_overview && !is_waiting && !mixes_acts && is_ordered(&props.fields, by);
     let whole_texts = use_options(texts);
-    let changes = use_ask(Some(whole_texts.ask(&Changes::by(by))).filter(|_| has_changes));
+    let changes = use_ask(has_changes.then_some(whole_texts.ask(&Changes::by(by))));
     let changed = changes.as_deref().and_then(|changes| changes.as_ref().ok()).map(|found| &found.answer);
     let words = &changed.map_or_else(|| words.clone(), changes::leading_words);
 

@@ -132,7 +132,7 @@ pub fn Controls(Props { model, is_crashing, on_crash }: &Props) -> Html {
         _ => String::new(),
     };
 
-    let on_trial = Some(me.node).filter(|_| is_on_trial(me));
+    let on_trial = is_on_trial(me).then_some(me.node);
     let (href, open) = anchor(place.link_to_leading_tab(), "_blank");
     let onclick = open.reform(move |event| {
         on_trial.into_iter().for_each(|me| controller.send(choose_as_voter(me)));

@@ -45,7 +45,7 @@ pub fn Trash(ModelProps { model }: &ModelProps) -> Html {
     });
     // While this tab adds texts, each would cost another read.
     let is_idle = model.is_loaded && model.files_added == 0;
-    use_effect_with(Some(model.texts_changed).filter(|_| is_idle), {
+    use_effect_with(is_idle.then_some(model.texts_changed), {
         let reload = reload.clone();
         move |revision| revision.iter().for_each(|_| reload.emit(()))
     });
