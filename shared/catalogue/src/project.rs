@@ -138,7 +138,22 @@ impl Listing {
                 }
             }
         }
-        moves
+        self.without_edits(moves)
+    }
+
+    /// A path that still has a file is the same source, unless another known file has taken its place, as in a swap. Otherwise a copy would
+    /// take the fields of its original as soon as that is edited.
+    fn without_edits(&self, moves: Vec<(String, String)>) -> Vec<(String, String)> {
+        let taken: BTreeSet<String> = moves.iter().map(|(_, to)| to.clone()).collect();
+        let mut moves: BTreeMap<String, String> = moves.into_iter().collect();
+        let mut edited: Vec<String> = moves.keys().cloned().collect();
+        edited.retain(|from| self.get(from).is_some() && !taken.contains(from));
+
+        // What seemed to make way for an edited file has been edited too.
+        while let Some(path) = edited.pop() {
+            edited.extend(moves.remove(&path));
+        }
+        moves.into_iter().collect()
     }
 }
 

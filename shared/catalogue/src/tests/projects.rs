@@ -79,6 +79,20 @@ fn files_that_swap_their_names_keep_their_fields() {
 }
 
 #[test]
+fn a_copy_does_not_take_the_fields_of_its_edited_original() {
+    let mut room = coded_project();
+    follow(&mut room, &[("a", "more ants"), ("a copy", "ants"), ("b", "bees")]);
+    assert_eq!(room.counted(), ["a copy: ants", "a: more ants code=1", "b: bees code=2"]);
+}
+
+#[test]
+fn files_that_are_renamed_in_a_row_keep_their_fields() {
+    let mut room = coded_project();
+    follow(&mut room, &[("b", "ants"), ("c", "bees")]);
+    assert_eq!(room.counted(), ["b: ants code=1", "c: bees code=2"]);
+}
+
+#[test]
 fn a_swap_that_arrives_again_does_not_undo_itself() {
     let mut room = coded_project();
     let swapped = [("a", "bees"), ("b", "ants")];

@@ -27,7 +27,7 @@ use api::client::Upload;
 use api::{FolderView, ProjectChange, Replace};
 use base::ids::Hash;
 use cache::{Cache, Paths};
-use catalogue::project::Listing;
+use catalogue::project::{Difference, Listing};
 use catalogue::reserved::FOLDER;
 use catalogue::{File, Move, Reading};
 use futures_util::{StreamExt as _, stream};
@@ -76,6 +76,7 @@ pub struct Project {
 pub struct Changes {
     added: usize,
     updated: usize,
+    renamed: usize,
     removed: usize,
     /// In texts.
     trashed: usize,
@@ -197,7 +198,7 @@ impl Project {
                 Ok(scan) => {
                     deferrals = 0;
                     let outcome = self.mirror(&scan.listing).await;
-                    mirrored = Some((scan.listing, Instant::now())).filter(|_| outcome.is_ok());
+                    mirrored = outcome.is_ok().then_some((scan.listing, Instant::now()));
                     Some(outcome)
                 }
                 Err(failure) => {
@@ -227,8 +228,8 @@ impl Project {
         }
     }
 
-    pub fn report(&self, Changes { added, updated, removed, trashed }: &Changes) {
-        print_message!("Files: {added} added, {updated} updated, {removed} removed.");
+    pub fn report(&self, Changes { added, updated, renamed, removed, trashed }: &Changes) {
+        print_message!("Files: {added} added, {updated} updated, {renamed} renamed, {removed} removed.");
         if *trashed > 0 {
             let texts = counted(*trashed as u64, "text");
             print_message!(
@@ -294,10 +295,11 @@ impl Project {
             );
         }
 
-        // A renamed file is reported as removed and added.
-        let is_vacated = |path: &String| !known[path].is_missing && !listing.files.contains_key(path);
-        let vacated = difference.moved.iter().filter(|file| is_vacated(&file.from)).count();
-        let mut changes = Changes { removed: difference.missing.len() + vacated, ..Changes::default() };
+        let mut changes = Changes {
+            renamed: difference.moved.len(),
+            removed: difference.missing.len(),
+            ..Changes::default()
+        };
         for edit in difference.edits() {
             changes.trashed += room::change(&self.client, room::request_for(edit)).await?;
         }
@@ -306,19 +308,23 @@ impl Project {
         changes.added += difference.returned.iter().filter(|path| !is_unread(path)).count();
         let counted: BTreeSet<&String> =
             known.iter().filter(|(_, file)| !file.is_missing).map(|(path, _)| path).collect();
-        self.upload(&difference.unread, &counted, &mut changes).await?;
+        self.upload(&difference, &counted, &mut changes).await?;
         Ok(changes)
     }
 
     /// A file that fails holds back no other. `counted` are the paths that had texts before.
     async fn upload(
         &mut self,
-        files: &[Reading],
+        difference: &Difference,
         counted: &BTreeSet<&String>,
         changes: &mut Changes,
     ) -> Result<(), Failure> {
-        let mut files: Vec<(&Reading, Input)> =
-            files.iter().filter_map(|file| Some((file, self.scanner.input(&file.path)?))).collect();
+        let renamed: BTreeSet<&String> = difference.moved.iter().map(|file| &file.to).collect();
+        let mut files: Vec<(&Reading, Input)> = difference
+            .unread
+            .iter()
+            .filter_map(|file| Some((file, self.scanner.input(&file.path)?)))
+            .collect();
         files.retain(|(file, _)| !self.cache.stamps.is_refused(&file.path, file.options));
         if files.is_empty() {
             return Ok(());
@@ -345,11 +351,14 @@ impl Project {
             let has_changed = self.scanner.has_changed(&file.path);
             match outcome {
                 Ok(Sent::Added(mut added)) => {
-                    *(if counted.contains(&file.path) {
-                        &mut changes.updated
-                    } else {
-                        &mut changes.added
-                    }) += 1;
+                    if !renamed.contains(&file.path) {
+                        let tally = if counted.contains(&file.path) {
+                            &mut changes.updated
+                        } else {
+                            &mut changes.added
+                        };
+                        *tally += 1;
+                    }
                     changes.trashed += added.trashed;
                     refused.append(&mut added.refused);
                     added.into_documents().iter().for_each(upload::remark);
