@@ -44,7 +44,7 @@ impl About {
     /// `None` for subtitles, which have no labels to count in any case.
     pub fn is_transcript(&self) -> Option<bool> {
         let has_labels = self.metadata.notes.iter().any(|remark| remark.labels().is_some());
-        Some(has_labels).filter(|_| has_labels || self.kind != Some(Kind::Subtitles))
+        (has_labels || self.kind != Some(Kind::Subtitles)).then_some(has_labels)
     }
 }
 

@@ -286,7 +286,7 @@ fn extract<M, T: Send>(
         let made = end(0, make(&pieces, for_plain)?);
         let encoding = pieces.encoding();
         notes.extend(encoding.and_then(|found| found.remark()));
-        return Ok(InputResults::one(input, made, Metadata { encoding, notes, fields: Vec::new() }));
+        return Ok(InputResults::one(input, made, Metadata { encoding, notes, ..Metadata::default() }));
     }
 
     let events = Events::start(input, size, options, threads)?;

@@ -25,6 +25,12 @@ pub struct TableShare {
     pub id: DocumentId,
     /// Its file, sheet and column.
     pub label: String,
+    /// The headers of the columns that have become its texts.
+    #[serde(default)]
+    pub text_columns: Vec<String>,
+    /// The headers of the columns that have become fields.
+    #[serde(default)]
+    pub columns: Vec<String>,
     /// The number of its selected rows.
     pub rows: usize,
     /// The size of their texts.

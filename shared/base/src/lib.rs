@@ -5,6 +5,7 @@ pub mod backoff;
 pub mod codec;
 pub mod collections;
 pub mod digits;
+pub mod formulas;
 pub mod headings;
 pub mod histogram;
 pub mod ids;

@@ -47,6 +47,13 @@ impl Upload {
     pub fn new(placement: Placement, fields: Fields) -> Upload {
         Upload { placement, fields, container: Container::None, bytes: None, labels: None }
     }
+
+    /// Lets a text of a room's download be a hand-in again. Only managers add rounds, and a project's texts stay with their files.
+    pub fn restore_hand_in(&mut self, origin: DownloadedHandIn, rights: Rights) {
+        if rights == Rights::All && matches!(self.placement, Placement::File { .. }) {
+            self.placement = Placement::DownloadedHandIn(origin);
+        }
+    }
 }
 
 /// What a text has arrived in.
@@ -88,10 +95,21 @@ pub enum Placement {
     Project { reading: Reading, part: String },
     /// The pupil's earlier one.
     HandIn { round: u32, pupil: Pupil },
+    /// It comes from a room's download, where it was a hand-in.
+    DownloadedHandIn(DownloadedHandIn),
     /// Its blocks are those of a table.
     Table(Box<TableVersion>),
     /// It is given up, and its blocks are erased at once.
     Nowhere,
+}
+
+/// Where a text of a room's download was handed in.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DownloadedHandIn {
+    /// The name of the round.
+    pub round: String,
+    pub key: Option<RoundKey>,
+    pub pupil: Pupil,
 }
 
 impl Placement {

@@ -29,7 +29,10 @@ mod tests;
 mod texts;
 
 pub use commit::{Commit, Step};
-pub use edit::{Container, Edit, Fate, Move, Placement, Refusal, Report, Rights, Upload, file_in_download};
+pub use edit::{
+    Container, DownloadedHandIn, Edit, Fate, Move, Placement, Refusal, Report, Rights, Upload,
+    file_in_download,
+};
 pub use fields::{Field, Fields, Origin, Values};
 pub use plan::{Plan, Planner};
 pub use query::{Answer, HandIn, Query, TrashPage, TrashedText};
@@ -46,6 +49,9 @@ pub const FIELDS_MAX: usize = 32;
 
 /// The rounds of one room.
 pub const ROUNDS_MAX: u32 = 200;
+
+/// The characters in the name that a person gives a round.
+pub const ROUND_NAME_MAX: usize = 60;
 
 /// How long a new room keeps its trash.
 pub const TRASH_DAYS_DEFAULT: u16 = 30;

@@ -82,7 +82,7 @@ pub struct Pupil {
     /// Derived from the browser's secret key.
     pub browser: NodeId,
     /// A digest of the name.
-    name: u64,
+    pub name: u64,
 }
 
 impl Pupil {

@@ -4,7 +4,7 @@ use crate::migrate::Conversion;
 use crate::records::{Entry, File, Folder, Place, Pupil, Round, Source, SourceId, Why};
 use crate::reserved;
 use crate::{BATCH_MAX, Field, Fields, Origin, TRASH_DAYS_DEFAULT, Table, Text, Texts, TextsMut};
-use base::ids::DocumentId;
+use base::ids::{DocumentId, NodeId};
 use base::time::{Duration, Time};
 use bytes::Bytes;
 use rows::RowEdit;
@@ -152,6 +152,12 @@ impl Catalogue {
     pub(crate) fn sources_in_round(&self, number: u32) -> Vec<SourceId> {
         let first = Place::HandIn { round: number, pupil: Pupil::FIRST };
         self.places_from(first, |place| matches!(place, Place::HandIn { round, .. } if *round == number))
+    }
+
+    pub(crate) fn sources_of_browser(&self, number: u32, browser: NodeId) -> Vec<SourceId> {
+        let first = Place::HandIn { round: number, pupil: Pupil { browser, name: 0 } };
+        let is_own = |place: &Place| matches!(place, Place::HandIn { round, pupil } if *round == number && pupil.browser == browser);
+        self.places_from(first, is_own)
     }
 
     pub fn trash_period(&self) -> Duration {

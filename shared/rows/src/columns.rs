@@ -56,7 +56,7 @@ pub enum Retired {
 }
 
 /// Field names are not case-sensitive.
-pub(crate) fn is_same_name(one: &str, other: &str) -> bool {
+pub fn is_same_name(one: &str, other: &str) -> bool {
     let lowercase = |name| str::chars(name).flat_map(char::to_lowercase);
     one == other || lowercase(one).eq(lowercase(other))
 }

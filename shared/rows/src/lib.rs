@@ -24,11 +24,13 @@ mod varint;
 
 pub use builder::{Builder, Cell, NewGroup};
 pub use column::Column;
-pub use columns::{Columns, Digest, Retired, retired_offsets};
+pub use columns::{Columns, Digest, Retired, is_same_name, retired_offsets};
 pub use likeness::Likeness;
 pub use overridden::{Original, Overridden};
 pub use pairing::{Leaving, Paired, Pairing, Tally};
-pub use records::{GroupRecord, RowEdit, TableRecord, Values, is_in_table, row_id, rows_of, serial_of};
+pub use records::{
+    DownloadedTable, GroupRecord, RowEdit, TableRecord, Values, is_in_table, row_id, rows_of, serial_of,
+};
 pub use strings::{Dictionary, Strings};
 pub use table::{Group, Row, Table, numbered_name};
 pub use texts::{ROW_END, Texts, TextsWriter};

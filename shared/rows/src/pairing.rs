@@ -153,6 +153,19 @@ impl Pairing {
         self.lines.iter().any(|(_, known)| known.is_some())
     }
 
+    /// Whether `table` has every text of the file, be it in an earlier version or in the trash.
+    pub fn has_only_texts_of(&self, table: &Table) -> bool {
+        let rows = table.rows().filter(|row| table.retirement(*row) != Some(Retired::Deleted));
+        let mut known: Vec<u64> = rows.map(|row| table.digest(row).text).collect();
+        let mut own: Vec<u64> = self.digests.iter().map(|digest| digest.text).collect();
+        known.sort_unstable();
+        own.sort_unstable();
+
+        // Each row of the table stands for one row of the file.
+        let mut known = known.into_iter();
+        own.into_iter().all(|text| known.any(|other| other == text))
+    }
+
     /// The pairing of the same file with another table, if that has all its rows.
     pub fn repeated_in(&self, table: &Table) -> Option<Pairing> {
         let mut pairing = Pairing { digests: self.digests.clone(), ..Pairing::new(table) };
@@ -184,10 +197,11 @@ impl Pairing {
         let gone = Marks::with(&after, new.rows.iter().copied()).others(&old.rows);
         let arrivals = Marks::with(&after, old.rows.iter().copied()).others(&new.rows);
 
-        // Most tables have no typed values, and most versions only add rows.
+        // Most tables have no typed values, and most versions only add rows. The values that new rows bring are their own.
         let mut tally = Tally::default();
         let mut proven = Vec::new();
-        let has_typed = before.groups.iter().any(|group| !group.columns.typed.is_empty());
+        let has_typed =
+            before.groups[..old_groups as usize].iter().any(|group| !group.columns.typed.is_empty());
         let departed = if arrivals.is_empty() { Vec::new() } else { inheritance::departed(&before) };
         let may_have_versions = !arrivals.is_empty() && gone.len() + departed.len() > 0;
         if may_have_versions || has_typed && gone.len() + arrivals.len() > 0 {

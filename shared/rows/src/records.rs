@@ -9,6 +9,17 @@ use std::ops::{Range, RangeInclusive};
 /// The values of a row's fields, by name.
 pub type Values = BTreeMap<String, String>;
 
+/// What a room's download says of a table, besides its name and its rows.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DownloadedTable {
+    /// Its id in the room that was downloaded.
+    pub id: DocumentId,
+    /// See [`TableRecord::label`].
+    pub label: String,
+    /// The fields that all its rows have.
+    pub fields: Values,
+}
+
 /// The rows of a table share this much of its id.
 const PREFIX_BYTES: usize = 6;
 
@@ -60,7 +71,7 @@ impl TableRecord {
     /// The index of the group that would have this serial. Only its columns say whether the row still exists.
     pub fn group_of(&self, serial: u32) -> Option<usize> {
         let index = self.groups.partition_point(|group| group.first <= serial).checked_sub(1)?;
-        Some(index).filter(|_| serial <= self.last_serial)
+        (serial <= self.last_serial).then_some(index)
     }
 }
 

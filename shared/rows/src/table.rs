@@ -1,7 +1,7 @@
 //! A table in memory, without its texts.
 
 use crate::columns::is_same_name;
-use crate::{Columns, Digest, GroupRecord, Retired, RowEdit, Values, is_in_table, row_id, serial_of};
+use crate::{Column, Columns, Digest, GroupRecord, Retired, RowEdit, Values, is_in_table, row_id, serial_of};
 use base::ids::DocumentId;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -122,13 +122,30 @@ impl Table {
         rows.into_iter().map(|row| self.digest(row)).collect()
     }
 
+    /// The names of the columns in which a row that counts has a value, among those that `of` chooses in each group.
+    ///
+    /// A column that only earlier versions have may have been removed for privacy.
+    pub fn names_in_use(&self, of: fn(&Columns) -> &[(String, Column)]) -> Vec<String> {
+        let mut names = Vec::new();
+        for columns in self.groups.iter().map(|group| &*group.columns) {
+            for (name, column) in of(columns) {
+                let is_in_use = |row: usize| column.code(row) > 0 && columns.retirement(row).is_none();
+                if !names.contains(name) && (0..columns.len()).any(is_in_use) {
+                    names.push(name.clone());
+                }
+            }
+        }
+        names
+    }
+
     /// The cell as the file has it, unless a typed value overrides it.
-    pub(crate) fn cell(&self, row: Row, header: &str) -> Option<&str> {
+    pub fn cell(&self, row: Row, header: &str) -> Option<&str> {
         let (_, column) = self.columns(row).cells.iter().find(|(known, _)| known == header)?;
         column.get(row.position as usize)
     }
 
-    pub(crate) fn typed_fields(&self, row: Row) -> Values {
+    /// Includes the empty values of cleared fields.
+    pub fn typed_fields(&self, row: Row) -> Values {
         self.columns(row).typed_fields(row.position as usize)
     }
 

@@ -81,13 +81,13 @@ impl Catalogue {
     }
 
     fn shares(&self, selected: &[bool]) -> Vec<TableShare> {
-        let share = |table: &crate::tables::StoredTable| TableShare {
-            id: table.text.id,
-            label: table.label().to_owned(),
-            rows: 0,
-            bytes: 0,
-        };
-        let mut shares: Vec<TableShare> = self.tables.stored.iter().map(share).collect();
+        let mut shares = Vec::new();
+        for (stored, source) in self.tables.stored.iter().zip(self.tables.rows.tables()) {
+            let columns = source.table.names_in_use(|group| &group.cells);
+            let label = stored.label().to_owned();
+            let text_columns = source.text_columns.clone();
+            shares.push(TableShare { id: stored.text.id, label, text_columns, columns, rows: 0, bytes: 0 });
+        }
 
         let list = &self.tables.rows;
         for group in 0..list.groups() {

@@ -12,7 +12,7 @@ mod trash;
 mod writing;
 
 pub use changes::{delete_rows, describe_rows, make_current, needs_tidying, tidy};
-pub use import::{Import, Imported, NewTable, has_single_rows};
+pub use import::{FromDownload, Import, Imported, NewTable, has_single_rows};
 pub use loading::{ColumnCache, Listing};
 pub use trash::{change_trash, trashed_rows};
 pub use writing::discard;

@@ -13,6 +13,7 @@ mod workbook;
 pub use sheet::{Cell, Sheet};
 pub use workbook::ROWS_MAX;
 
+pub use base::formulas::escape as escape_formulas;
 use measures::per_million;
 use serde::{Deserialize, Serialize, Serializer as _};
 use std::borrow::Cow;
@@ -139,19 +140,4 @@ fn escape_and_count<'a>(text: Cow<'a, [u8]>, formulas: &mut u64) -> Cow<'a, [u8]
     let escaped = escape_formulas(text);
     *formulas += u64::from(escaped.len() > bytes);
     escaped
-}
-
-/// Prefixes `'` to text that a spreadsheet would evaluate as a formula. Does the same after each semicolon, where some
-/// locales split cells.
-pub fn escape_formulas(text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
-    const STARTS: &[u8] = b"=+-@\t\r";
-    let may_begin = |at: usize| at == 0 || text[at - 1] == b';';
-    let is_formula = |at: &usize| may_begin(*at) && STARTS.contains(&text[*at]);
-    let starts: Vec<usize> = (0..text.len()).filter(is_formula).collect();
-    if starts.is_empty() {
-        return text;
-    }
-    let mut escaped = text.to_vec();
-    starts.iter().rev().for_each(|at| escaped.insert(*at, b'\''));
-    Cow::Owned(escaped)
 }

@@ -26,4 +26,4 @@ pub use labels::Labels;
 pub use refusal::Refusal;
 pub use remark::{Remark, Speech};
 pub use share::Share;
-pub use sink::{Metadata, RowGroup, TextSink};
+pub use sink::{DownloadedText, HandIn, Metadata, RowGroup, TextSink};

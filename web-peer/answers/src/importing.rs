@@ -2,10 +2,11 @@
 
 use super::link::{NodeLink, unexpected};
 use super::row_tasks;
+use base::ids::DocumentId;
 use base::limits;
 use bridge::Attachment;
 use bridge::import::{Done, Step, TableFile};
-use catalogue::{Fields, Placement};
+use catalogue::{Origin, Placement};
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
@@ -15,13 +16,15 @@ use node::state_machine::Retention;
 use questions::report::{counted, thousands};
 use rows::NewGroup;
 use std::sync::Arc;
-use stored::tables::{ColumnCache, Import, Imported, Listing, NewTable, has_single_rows};
+use stored::tables::{ColumnCache, FromDownload, Import, Imported, NewTable, has_single_rows};
 use stored::{Catalogue, Cluster as _, ServiceResult, request_error};
 
 struct Importer {
     node: NodeLink,
     cache: Arc<ColumnCache>,
     table: Option<OpenTable>,
+    /// The tables that stand for those of this import so far.
+    arrived: Vec<DocumentId>,
 }
 
 struct OpenTable {
@@ -36,7 +39,8 @@ pub async fn serve(
     mut steps: UnboundedReceiver<(Step, Attachment)>,
     reply: impl Fn(ServiceResult<Done>),
 ) {
-    let mut importer = Importer { node: node.with_retries(), cache: Arc::default(), table: None };
+    let mut importer =
+        Importer { node: node.with_retries(), cache: Arc::default(), table: None, arrived: Vec::new() };
     loop {
         let pause = TimeoutFuture::new(limits::UPLOAD_KEEP_INTERVAL.as_millis() as u32);
         match select(steps.next(), pause).await {
@@ -64,13 +68,12 @@ impl Importer {
                     .await?;
             }
             Step::Finish(origin) => {
-                let before = Listing::read(&self.node).await?.tables.tables;
                 let imported = match self.table.take().ok_or_else(unexpected)?.import.finish(origin).await? {
                     Ok(imported) => imported,
                     Err(doubt) => return Ok(Done::InDoubt(doubt)),
                 };
-                let is_new = before.iter().all(|table| table.id != imported.table);
-                return Ok(Done::Stored { table: imported.table, is_new, notes: notes_on(imported) });
+                self.arrived.push(imported.table);
+                return Ok(Done::Stored { table: imported.table, notes: notes_on(imported) });
             }
             Step::Abandon => {
                 self.table = None;
@@ -92,8 +95,10 @@ impl Importer {
 
     async fn begin(
         &mut self,
-        TableFile { name, label, text_columns, intent, is_manager, rows_max }: TableFile,
+        TableFile { name, label, text_columns, intent, is_manager, rows_max, downloaded }: TableFile,
     ) -> ServiceResult<()> {
+        let arrived = self.arrived.clone();
+        let download = downloaded.as_ref().map(|table| FromDownload { original: table.id, arrived });
         let new = NewTable {
             name,
             label,
@@ -101,9 +106,10 @@ impl Importer {
             retention: Retention::Keep,
             rights: self.node.rights(is_manager).await?,
             placement: Placement::File { file: None, intent },
-            fields: Fields::new(),
+            fields: Origin::Unknown.of(downloaded.map(|table| table.fields).unwrap_or_default()),
             id: None,
             bytes: None,
+            download,
         };
         let import = Import::begin(self.node.clone(), self.cache.clone(), new).await?;
         self.table = Some(OpenTable { import, rows: 0, rows_max });

@@ -380,7 +380,7 @@ fn stop_words(Sample { words }: Sample) -> Attachment {
 
 /// It has no limit of its own, since it is the way out for texts that are too large for questions.
 async fn download(room: &Room) -> Outcome {
-    let archive = Archive::new(&room.catalogue)?;
+    let archive = Archive::read(&room.node, &room.catalogue).await?;
     blocks::fetch(&room.node, archive.blocks()).await?;
 
     let pieces = Array::new();

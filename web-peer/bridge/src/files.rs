@@ -72,11 +72,15 @@ pub enum FromFiles {
     Rows(Group),
     /// So many bytes of a long table have been read for its preview.
     Progress(u64),
+    /// The file is a room's download with tables, which only [`ToFiles::ReadGroups`] yields.
+    HasTables,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TextOfFile {
     pub name: String,
+    /// How many earlier texts of its file have this name.
+    pub namesakes: usize,
     pub origin: Origin,
     /// Warnings about content that is missing or may be wrong.
     pub notes: Vec<String>,
@@ -88,6 +92,8 @@ pub struct TextOfFile {
     pub fields: TextFields,
     /// The encoded labels of a transcript.
     pub labels: Option<Vec<u8>>,
+    /// Set if it was a hand-in of a downloaded room.
+    pub hand_in: Option<catalogue::DownloadedHandIn>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -4,6 +4,7 @@
 use base::ids::DocumentId;
 use catalogue::identity::{Doubt, Intent};
 use node::state_machine::{Origin, TextFields};
+use rows::DownloadedTable;
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]
@@ -31,7 +32,6 @@ pub enum Done {
     Abandoned,
     Stored {
         table: DocumentId,
-        is_new: bool,
         notes: Vec<String>,
     },
     /// The table was not stored.
@@ -62,6 +62,8 @@ pub struct TableFile {
     /// Others replace only their own tables.
     pub is_manager: bool,
     pub rows_max: usize,
+    /// Set if it comes from a room's download.
+    pub downloaded: Option<DownloadedTable>,
 }
 
 /// Describes an attachment that has the encoded texts of some rows, followed by their encoded columns.
@@ -69,8 +71,12 @@ pub struct TableFile {
 pub struct Group {
     /// The name of their table.
     pub name: String,
+    /// How many earlier texts and tables of the file have this name.
+    pub namesakes: usize,
     /// The headers of the columns that have become texts.
     pub text_columns: Vec<String>,
     pub rows: usize,
     pub text_bytes: u32,
+    /// Set if their table comes from a room's download.
+    pub downloaded: Option<DownloadedTable>,
 }

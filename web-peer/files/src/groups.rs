@@ -1,7 +1,7 @@
 //! Reads a table by rows, and passes each group on as soon as it is full.
 
 use super::{BlobFile, PageSink, choice, failure};
-use bridge::files::{Choice, FromFiles};
+use bridge::files::FromFiles;
 use bridge::import::Group;
 use bridge::{Attachment, post_with};
 use js_sys::Uint8Array;
@@ -32,12 +32,22 @@ pub fn read(
 
 fn send(
     target: &JsValue,
-    choice: &Choice,
+    sink: &PageSink<'_>,
     name: String,
-    RowGroup { mut rows, text_columns }: RowGroup,
+    RowGroup { mut rows, text_columns, downloaded }: RowGroup,
 ) -> io::Result<()> {
-    rows.columns.rename_cells(|header| choice::field_of(choice, header));
-    let group = Group { name, text_columns, rows: rows.columns.len(), text_bytes: rows.texts.len() as u32 };
+    if downloaded.is_none() {
+        rows.columns.rename_cells(|header| choice::field_of(sink.choice, header));
+    }
+    let namesakes = sink.namesakes(&name);
+    let group = Group {
+        name,
+        namesakes,
+        text_columns,
+        rows: rows.columns.len(),
+        text_bytes: rows.texts.len() as u32,
+        downloaded,
+    };
 
     let columns = rows.columns.encode();
     let bytes = Uint8Array::new_with_length(group.text_bytes + columns.len() as u32);
@@ -66,7 +76,7 @@ impl TextSink for Streaming<'_> {
     }
 
     fn rows(&mut self, group: RowGroup) -> io::Result<()> {
-        send(self.target, self.sink.choice, self.name.clone(), group)
+        send(self.target, &self.sink, self.name.clone(), group)
     }
 
     fn remark(&mut self, remark: Remark) -> io::Result<()> {

@@ -6,12 +6,14 @@ mod groups;
 
 use bridge::files::{Choice, FromFiles, OwnedSheet, RefusedFile, TextOfFile, TextsOfJob, ToFiles};
 use bridge::{Attachment, from_value, on_demand, post, post_with};
+use catalogue::{DownloadedHandIn, Pupil, RoundKey};
 use js_sys::{Array, Uint8Array};
 use node::sources::{self, TableNames};
 use node::state_machine::{FIELDS_MAX, Job, JobState, Origin};
+use std::collections::BTreeMap;
 use std::io::{self, Read};
 use tables::{Format, Sheet};
-use texts::{Evidence, Extraction, Kind, Labels, Metadata, Refusal, Remark, TextSink};
+use texts::{Evidence, Extraction, HandIn, Kind, Labels, Metadata, Refusal, Remark, RowGroup, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
 use words::{CountReport, ReportDocument};
@@ -72,7 +74,8 @@ fn read(
     blob: Blob,
 ) -> Result<(), JsValue> {
     let chosen = choice::parse(choice);
-    let extraction = choice::extraction(&chosen, encoding);
+    // Without a column, only a room's download has groups.
+    let extraction = choice::extraction(&chosen, encoding).with_groups(!chosen.by_row);
     let mut sink = PageSink::new(name, &chosen);
 
     // Extracting the text of a long table would only show that it is one.
@@ -154,6 +157,8 @@ struct PageSink<'a> {
     messages: Vec<(FromFiles, Attachment)>,
     /// Whether all texts so far are tables.
     is_table: Option<bool>,
+    /// How many texts have begun with each name.
+    names: BTreeMap<String, usize>,
 }
 
 struct PendingText {
@@ -171,12 +176,18 @@ impl<'a> PageSink<'a> {
     fn new(file: &str, choice: &'a Choice) -> PageSink<'a> {
         let tables =
             choice.column.as_ref().map(|column| TableNames::new(file, choice.sheet.as_deref(), column));
-        PageSink { text: None, tables, choice, messages: Vec::new(), is_table: None }
+        PageSink { text: None, tables, choice, messages: Vec::new(), is_table: None, names: BTreeMap::new() }
+    }
+
+    /// How many texts with this name came before the latest one.
+    fn namesakes(&self, name: &str) -> usize {
+        self.names.get(name).map_or(0, |begun| begun - 1)
     }
 }
 
 impl TextSink for PageSink<'_> {
     fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
+        *self.names.entry(name.to_owned()).or_default() += 1;
         let (name, parts) = (name.to_owned(), Array::new());
         self.text = Some(PendingText {
             name,
@@ -202,6 +213,14 @@ impl TextSink for PageSink<'_> {
         }
         text.waiting.extend_from_slice(piece);
         if text.waiting.len() >= PART_BYTES { text.hand_over() } else { Ok(()) }
+    }
+
+    fn rows(&mut self, _: RowGroup) -> io::Result<()> {
+        self.is_table = Some(false);
+        if self.text.take().is_some() {
+            self.messages.push((FromFiles::HasTables, Attachment::None));
+        }
+        Ok(())
     }
 
     fn remark(&mut self, remark: Remark) -> io::Result<()> {
@@ -235,13 +254,14 @@ impl TextSink for PageSink<'_> {
             words_by_space: None,
             characters: None,
         };
+        let labels = about.labels(&text.remarks).map(Labels::encode);
         let mut fields = choice::fields(self.choice, about.fields);
         if let Some(tables) = self.tables.as_mut().filter(|_| fields.len() < FIELDS_MAX) {
             fields.insert(sources::TABLE.to_owned(), tables.of(&text.name));
         }
-        let labels = text.remarks.iter().find_map(Remark::labels).map(Labels::encode);
         let is_encoding_doubtful = about.encoding.is_some_and(|found| found.is_doubtful());
         let extracted = TextOfFile {
+            namesakes: self.namesakes(&text.name),
             name: text.name,
             origin,
             notes,
@@ -249,6 +269,7 @@ impl TextSink for PageSink<'_> {
             foreign: text.foreign,
             fields,
             labels,
+            hand_in: about.downloaded.and_then(|text| text.hand_in).map(hand_in),
         };
         self.messages.push((FromFiles::Text(extracted), content));
         Ok(())
@@ -294,6 +315,10 @@ impl PendingText {
             }
         }
     }
+}
+
+fn hand_in(HandIn { round, round_key, browser, pupil }: HandIn) -> DownloadedHandIn {
+    DownloadedHandIn { round, key: round_key.map(RoundKey), pupil: Pupil { browser, name: pupil } }
 }
 
 fn blob_of(parts: &Array) -> io::Result<Blob> {

@@ -86,6 +86,7 @@ impl File {
             fields: Fields::new(),
             id: Some(id),
             bytes: None,
+            download: None,
         }
     }
 }

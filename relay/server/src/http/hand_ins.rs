@@ -107,12 +107,7 @@ impl Pupil {
         let Some(author) = &self.author else { return };
         let round = (self.room.clone(), self.round.number);
         if view.own.is_none() && view.state == api::RoundState::Open {
-            self.writers.note(
-                round,
-                author.id,
-                Some(author.name.clone()).filter(|_| is_named),
-                Instant::now(),
-            );
+            self.writers.note(round, author.id, is_named.then_some(author.name.clone()), Instant::now());
         } else {
             self.writers.forget(round, author.id);
         }

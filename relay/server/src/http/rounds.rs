@@ -15,14 +15,11 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
 use base::ids::RoomName;
 use base::time::Time;
-use catalogue::{Edit, Round, RoundKey, RoundState};
+use catalogue::{Edit, ROUND_NAME_MAX, Round, RoundKey, RoundState};
 use node::wire::identity::RoomToken;
 use relay::os;
 use rooms::Door;
 use std::time::Instant;
-
-/// In characters. With four bytes each, it still fits into a field.
-const NAME_MAX: usize = 60;
 
 /// Hexadecimal digits, for as many bits as an invitation has.
 const TAG_DIGITS: usize = 24;
@@ -126,8 +123,8 @@ pub async fn open(
 ) -> ApiResult<(StatusCode, Json<RoundView>)> {
     let NewRound { name } = json(body, r#"send {"name":"My holidays"}"#)?;
     let name = name.trim();
-    if name.is_empty() || name.chars().count() > NAME_MAX || name.contains(char::is_control) {
-        let message = format!("a round's name is one line of 1 to {NAME_MAX} characters");
+    if name.is_empty() || name.chars().count() > ROUND_NAME_MAX || name.contains(char::is_control) {
+        let message = format!("a round's name is one line of 1 to {ROUND_NAME_MAX} characters");
         return Err(ApiError::bad_request(message).hint("choose another name"));
     }
 

@@ -2,10 +2,12 @@
 
 use super::{Extraction, Kind, Preview, Refusal, origin};
 use bytes::Bytes;
+use catalogue::{DownloadedHandIn, Pupil, RoundKey};
 use node::state_machine::Origin;
+use rows::DownloadedTable;
 use serde::{Deserialize, Serialize};
 use std::io::Read;
-use texts::{ReadEvent, Remark, RowGroup};
+use texts::{HandIn, ReadEvent, Remark, RowGroup};
 
 /// What to do with a file.
 #[derive(Default)]
@@ -47,6 +49,7 @@ pub struct Rows {
     pub texts: Bytes,
     pub columns: Bytes,
     pub text_columns: Vec<String>,
+    pub downloaded: Option<DownloadedTable>,
 }
 
 /// What is known about a text besides its content.
@@ -58,6 +61,8 @@ pub struct Extracted {
     pub fields: Vec<(String, String)>,
     /// Those of a transcript, encoded.
     pub labels: Option<Bytes>,
+    /// Set if it was a hand-in of a downloaded room.
+    pub hand_in: Option<Box<DownloadedHandIn>>,
 }
 
 /// Why a file was not read.
@@ -91,6 +96,10 @@ impl From<Refusal> for Unreadable {
     }
 }
 
+fn hand_in(HandIn { round, round_key, browser, pupil }: HandIn) -> DownloadedHandIn {
+    DownloadedHandIn { round, key: round_key.map(RoundKey), pupil: Pupil { browser, name: pupil } }
+}
+
 /// Reads a file, and passes its events to `receive` until that returns `false`.
 pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl FnMut(Event) -> bool) {
     if let Some(rows) = task.preview {
@@ -112,9 +121,9 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
         }
         ReadEvent::Text(piece) => receive(Event::Text(piece)),
         ReadEvent::Rows(group) => {
-            let RowGroup { rows, text_columns } = *group;
+            let RowGroup { rows, text_columns, downloaded } = *group;
             let columns = rows.columns.encode().into();
-            receive(Event::Rows(Rows { texts: rows.texts.into(), columns, text_columns }))
+            receive(Event::Rows(Rows { texts: rows.texts.into(), columns, text_columns, downloaded }))
         }
         ReadEvent::Remark(remark) => {
             remarks.push(remark);
@@ -123,7 +132,8 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
         ReadEvent::End(about) => receive(Event::End(Extracted {
             origin: origin(current, &about),
             notes: about.notes.iter().chain(&remarks).map(Remark::to_string).collect(),
-            labels: remarks.iter().find_map(Remark::labels).map(|labels| labels.encode().into()),
+            labels: about.labels(&remarks).map(|labels| labels.encode().into()),
+            hand_in: about.downloaded.and_then(|text| text.hand_in).map(hand_in).map(Box::new),
             fields: about.fields,
         })),
         ReadEvent::Refused { name, why } => receive(Event::Refused { name, why: why.into() }),

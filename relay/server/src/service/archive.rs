@@ -20,7 +20,7 @@ impl NodeHandle {
             request_error(ErrorCode::Busy, "too many rooms are being downloaded", "try again in a moment")
         };
         let permit = DOWNLOADS.try_acquire().map_err(busy)?;
-        let archive = Archive::new(&*self.catalogue().await?)?;
+        let archive = Archive::read(&self, &*self.catalogue().await?).await?;
         let ((out, mut pieces), runtime) = (mpsc::channel(1), Handle::current());
         tokio::task::spawn_blocking(move || {
             let body = BufWriter::with_capacity(1 << 16, Pipe(&out));

@@ -123,7 +123,7 @@ impl NewFile {
     fn details(&self, upload: Upload) -> Option<(Upload, catalogue::Rights)> {
         let is_needed =
             self.retention == Retention::Keep || !upload.fields.is_empty() || upload.labels.is_some();
-        Some((upload, self.placing.rights)).filter(|_| is_needed)
+        is_needed.then_some((upload, self.placing.rights))
     }
 }
 
@@ -159,7 +159,8 @@ impl NodeHandle {
         let _reader = self.take_reader()?;
         let groups = self.groups_for(&file, &extraction).await?;
         let in_groups = groups.is_some();
-        let tables = Tables::of(&file, &extraction).filter(|_| !in_groups);
+        let by_row = extraction.options.column.as_ref().is_some_and(|column| column.by_row);
+        let tables = Tables::of(&file, &extraction).filter(|_| !(in_groups && by_row));
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
         let mut storing = Storing {
             node: self,
@@ -204,7 +205,8 @@ impl NodeHandle {
         // The id of a deleted document cannot be reused. Another request may have been given a replacement as its own unchanged text.
         if (stored.is_err() || is_in_doubt) && id(0).is_none() && !file.placing.target.may_replace() {
             let added = taken.texts.iter().filter(|text| !text.is_unchanged).map(|text| text.document.id);
-            let added = added.chain(taken.tables.iter().map(|(_, table)| table.table));
+            let tables = taken.tables.iter().filter(|(_, table)| !table.is_unchanged);
+            let added = added.chain(tables.map(|(_, table)| table.table));
             // Best effort: any leftovers appear in the document list.
             let _stay = self.delete_each(added.collect(), false).await;
         }
@@ -281,7 +283,7 @@ struct Storing<'a, I> {
     id: &'a I,
     /// Set if a column is read.
     tables: Option<Tables>,
-    /// Set instead of that if its rows are stored in groups.
+    /// Set unless its rows have to be stored one by one.
     groups: Option<Groups>,
     /// How many texts have had each name.
     names: HashMap<String, usize>,
@@ -430,11 +432,12 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
     ) -> Result<(), E> {
         self.drain().await?;
         let Some(groups) = &mut self.groups else { return Err(unexpected_reply().into()) };
-        let table = groups.table(self.file, &part, (self.id)(number), &first);
+        let table = groups.table(self.file, &part, (self.id)(number), &first)?;
 
         let pattern = self.file.placing.name_fields.as_ref();
         match long_work::run_async(self.node.import(table, pattern, first, &mut self.events)).await {
             Ok(table) => {
+                self.groups.iter_mut().for_each(|groups| groups.arrived.push(table.table));
                 self.taken.trashed += table.trashed;
                 self.taken.versions.iter_mut().for_each(|versions| versions.append(table.versions.clone()));
                 self.taken.tables.push((self.taken.texts.len(), table));
@@ -506,6 +509,9 @@ impl NewFile {
         let origin = if read.origin.kind == Kind::Plain.as_str() { Origin::Unknown } else { Origin::Read };
         let mut upload = self.placing.upload(part, origin.of(tidy(fitting_fields(read))));
         upload.labels.clone_from(&read.labels);
+        if let Some(hand_in) = read.hand_in.as_deref() {
+            upload.restore_hand_in(hand_in.clone(), self.placing.rights);
+        }
         About { origin: Some(read.origin.clone()), details: self.details(upload) }
     }
 }

@@ -7,23 +7,41 @@ use crate::driver::NodeHandle;
 use crate::intake::{Event, Extraction, Rows};
 use base::ids::DocumentId;
 use base::limits;
-use catalogue::{Fields, Origin, Placement, Upload};
+use catalogue::{Origin, Placement, Upload};
 use local::NamePattern;
 use node::sources::TableNames;
 use node::state_machine::TextFields;
 use questions::fields::is_same_field;
 use rows::{Column, Columns, NewGroup};
-use stored::tables::{Import, Imported, NewTable, has_single_rows};
+use stored::tables::{FromDownload, Import, Imported, NewTable, has_single_rows};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
-/// Labels the tables of a file.
-pub(super) struct Groups(TableNames);
+/// Describes the tables of a file.
+#[derive(Default)]
+pub(super) struct Groups {
+    /// Labels the tables of which a column is read by rows.
+    names: Option<TableNames>,
+    /// The tables that stand for those of the file so far.
+    pub arrived: Vec<DocumentId>,
+}
 
 impl Groups {
-    pub fn table(&mut self, file: &NewFile, part: &Part, id: Option<DocumentId>, first: &Rows) -> NewTable {
+    pub fn table(
+        &mut self,
+        file: &NewFile,
+        part: &Part,
+        id: Option<DocumentId>,
+        first: &Rows,
+    ) -> ServiceResult<NewTable> {
+        let (label, own) = match (&first.downloaded, &mut self.names) {
+            (Some(table), _) => (table.label.clone(), table.fields.clone()),
+            // To these labels, a name that recurs is the start of the next table.
+            (None, Some(names)) => (names.of(""), TextFields::new()),
+            (None, None) => return Err(unexpected_reply()),
+        };
         let placing = &file.placing;
-        let Upload { mut placement, mut fields, .. } = placing.upload(part, Fields::new());
+        let Upload { mut placement, mut fields, .. } = placing.upload(part, Origin::Unknown.of(own));
 
         // The first table of this name must not be replaced by the second.
         if let Placement::Project { part: name, .. } = &mut placement {
@@ -34,10 +52,10 @@ impl Groups {
                 field.origin == Origin::Typed || pattern.names().all(|other| other != name)
             });
         }
-        NewTable {
+        let arrived = self.arrived.clone();
+        Ok(NewTable {
             name: part.name.clone(),
-            // To these labels, a name that recurs is the start of the next table.
-            label: self.0.of(""),
+            label,
             text_columns: first.text_columns.clone(),
             retention: file.retention,
             rights: placing.rights,
@@ -45,19 +63,20 @@ impl Groups {
             fields,
             id,
             bytes: placing.bytes_of(part),
-        }
+            download: first.downloaded.as_ref().map(|table| FromDownload { original: table.id, arrived }),
+        })
     }
 }
 
 impl NodeHandle {
-    /// `None` unless a file is read by rows, and those can be stored in groups.
+    /// `None` if a file is read by rows, and those cannot be stored in groups.
     pub(super) async fn groups_for(
         &self,
         file: &NewFile,
         extraction: &Extraction,
     ) -> ServiceResult<Option<Groups>> {
         let Some(column) = extraction.options.column.as_ref().filter(|column| column.by_row) else {
-            return Ok(None);
+            return Ok(Some(Groups::default()));
         };
         let names = TableNames::new(&file.name, extraction.sheet.as_deref(), &column.name);
 
@@ -65,7 +84,7 @@ impl NodeHandle {
         if has_single_rows(&catalogue, &file.name, names.first()) {
             return Ok(None);
         }
-        Ok(Some(Groups(names)))
+        Ok(Some(Groups { names: Some(names), arrived: Vec::new() }))
     }
 
     /// Stores the table that begins with the `first` rows. The `pattern` reads fields from their names.
@@ -81,7 +100,7 @@ impl NodeHandle {
         let mut next = Some(Event::Rows(first));
         loop {
             match next {
-                Some(Event::Rows(Rows { texts, columns, text_columns })) => {
+                Some(Event::Rows(Rows { texts, columns, text_columns, .. })) => {
                     let mut group = NewGroup::decode(texts.into(), &columns)
                         .map_err(|error| defect(error.to_string()))?;
                     if let Some(pattern) = pattern {
@@ -121,7 +140,7 @@ fn add_name_fields(columns: &mut Columns, table: &str, pattern: &NamePattern) {
     for name in pattern.names() {
         let column = Column::of(rows.iter().map(|fields| fields.get(name).map(String::as_str)));
         if column.has_values() {
-            columns.rename_cells(|header| Some(header.to_owned()).filter(|_| !is_same_field(header, name)));
+            columns.rename_cells(|header| (!is_same_field(header, name)).then_some(header.to_owned()));
             columns.add_cells(name, column);
         }
     }

@@ -28,12 +28,11 @@ impl HandIn {
         let is_document = [&b"%PDF-"[..], br"{\rtf"].iter().any(|start| content.starts_with(start));
         let is_text = str::from_utf8(content).is_ok_and(|text| !text.contains('\0')) && !is_document;
         let about = texts::Metadata::default();
-        Some(HandIn {
+        is_text.then_some(HandIn {
             pieces: vec![content.clone()],
             origin: intake::origin(Kind::Plain, &about),
             labels: None,
         })
-        .filter(|_| is_text)
     }
 
     fn is_empty(&self) -> bool {

@@ -373,7 +373,7 @@ async fn rename(client: &Client, which: &str, name: String, output: &mut Output)
 async fn get(client: &Client, which: &str, has_labels: bool, output: &mut Output) -> Result<(), Failure> {
     let document = only_one(client, which).await?;
     let request = Request::get(format!("documents/{document}/content"))
-        .query(&[("labels", Some(true).filter(|_| has_labels))]);
+        .query(&[("labels", has_labels.then_some(true))]);
     client::copy(client.send(request).await?, output).await
 }
 

@@ -43,8 +43,8 @@ impl Answer {
         };
 
         // All texts from the standard input have one name, which therefore says nothing.
-        let is_nameless = input.is_standard_input() && !is_named && replace.is_none();
-        Place { replace, keep_both: self.keep_both || is_nameless, source, folder: None }
+        let is_unnamed_input = input.is_standard_input() && !is_named && replace.is_none();
+        Place { replace, keep_both: self.keep_both || is_unnamed_input, source, folder: None }
     }
 }
 

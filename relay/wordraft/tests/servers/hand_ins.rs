@@ -215,7 +215,60 @@ async fn a_name_in_another_normalisation_is_the_same_pupil() {
 }
 
 #[tokio::test]
-async fn a_download_of_another_class_puts_nothing_into_a_round() {
+async fn a_download_restores_rounds_closed_and_keeps_pupils_of_one_name_apart() {
+    let [first, second] = [Class::start().await, Class::start().await];
+    let token = first.open("Vote").await;
+    for (name, key) in [("Sam", "one"), ("Sam", "two"), ("Kim", "three")] {
+        first.pupil(&token, name, key).hand_in(1, "", "yes").await.ok();
+    }
+    let download = first.teacher.get("download").await.unwrap().ok().body;
+    first.pupil(&token, "Kim", "three").hand_in(1, "", "no").await.ok();
+
+    for (class, yes) in [(&first, 2), (&second, 3), (&second, 3)] {
+        class.teacher.post("documents?name=room.zip", download.clone()).await.unwrap().ok();
+        let words = class.teacher.get("words").await.unwrap().ok().json();
+        assert_eq!([&words["total"], &words["words"][0]["count"]], [3, yes]);
+    }
+    let rounds = second.teacher.get("rounds").await.unwrap().ok().json()["rounds"].take();
+    assert_eq!(rounds.as_array().unwrap().len(), 1);
+    assert_eq!([&rounds[0]["name"], &rounds[0]["state"]], ["Vote", "closed"]);
+    let labels = second.teacher.get("variety?labels=true").await.unwrap().ok().text();
+    assert!(["Kim", "Sam #1", "Sam #2"].iter().all(|label| labels.contains(label)), "{labels}");
+
+    let of_copy = second.teacher.get("download").await.unwrap().ok().body;
+    first.teacher.post("documents?name=copy.zip", of_copy).await.unwrap().ok();
+    assert_eq!(first.teacher.get("words").await.unwrap().json()["total"], 3);
+}
+
+#[tokio::test]
+async fn a_download_brings_no_deleted_text_back_into_a_revealed_round() {
+    let class = Class::start().await;
+    let token = class.open("Week 1").await;
+    let id = own_id(class.pupil(&token, "Ana", "one").hand_in(1, "Home", "my parents quarrelled").await);
+    let download = class.teacher.get("download").await.unwrap().ok().body;
+    class.teacher.delete(&format!("documents/{id}")).await.unwrap().ok();
+    class.set(1, "revealed").await;
+
+    class.teacher.post("documents?name=room.zip", download).await.unwrap().ok();
+    assert_eq!(class.teacher.get("words").await.unwrap().json()["total"], 3);
+    assert_eq!(class.pupil(&token, "Zoe", "two").get("1/texts").await.json()["others"], json!([]));
+}
+
+#[tokio::test]
+async fn a_pupil_whose_name_the_teacher_has_corrected_replaces_her_text() {
+    let class = Class::start().await;
+    let token = class.open("Week 1").await;
+    let id = own_id(class.pupil(&token, "ana", "one").hand_in(1, "Home", "a first draft").await);
+    let change = json!({ "texts": [{ "text": id, "fields": { "author": "Ana Lopez" } }] });
+    Answer::of(class.teacher.request(Method::PATCH, "documents").json(&change)).await.unwrap().ok();
+
+    class.pupil(&token, "Ana Lopez", "one").hand_in(1, "Home", "corrected").await.ok();
+    class.pupil(&token, "Ana Lopez", "two").hand_in(1, "Home", "a namesake").await.ok();
+    assert_eq!(class.teacher.get("words").await.unwrap().json()["total"], 3);
+}
+
+#[tokio::test]
+async fn a_download_of_another_class_gets_a_round_of_its_own() {
     let [first, second] = [Class::start().await, Class::start().await];
     let old_token = first.open("Week 1").await;
     first.pupil(&old_token, "Ana", "one").hand_in(1, "Home", "my parents quarrelled").await.ok();
@@ -226,6 +279,8 @@ async fn a_download_of_another_class_puts_nothing_into_a_round() {
     second.teacher.post("documents?name=7a.zip", download).await.unwrap().ok();
     assert_eq!(second.teacher.get("words").await.unwrap().json()["total"], 3);
     assert_eq!(zoe.get("1/texts").await.json()["others"], json!([]));
+    assert_eq!(second.teacher.get("words?documents=round=Week 1 (2)").await.unwrap().json()["total"], 3);
+    assert_eq!(second.pupil(&old_token, "Ana", "one").get("2/texts").await.status, 403);
 
     // The secret, the room and the number agree, as they do after a restore.
     assert_eq!(second.pupil(&old_token, "Ana", "one").get("1/texts").await.status, 403);

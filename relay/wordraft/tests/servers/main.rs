@@ -12,6 +12,7 @@ mod description;
 mod disaster;
 mod disturbance;
 mod disturbed_counts;
+mod downloads;
 mod failed_sync;
 mod failover;
 mod farewell;

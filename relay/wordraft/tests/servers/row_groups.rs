@@ -75,10 +75,22 @@ async fn groups_answer_like_single_texts_and_like_files() {
     std::fs::write(&file, reviews(1, 150)).unwrap();
     add(&grouped.room(), "", &reviews(1, 150)).await;
 
-    // A download is stored row by row.
-    let download =
-        grouped.room().request(Method::GET, "download").send().await.unwrap().bytes().await.unwrap();
-    single.room().post("documents?name=room.zip", download.clone()).await.unwrap().ok();
+    for row in get(&grouped.room(), "documents").await["documents"].as_array().unwrap() {
+        let content = format!("documents/{}/content", row["id"].as_str().unwrap());
+        let content = grouped.room().get(&content).await.unwrap().ok().body;
+        let upload = single.room().request(Method::POST, "documents");
+        let text = Answer::of(upload.query(&[("name", row["name"].as_str())]).body(content))
+            .await
+            .unwrap()
+            .ok()
+            .json();
+        patch(
+            &single.room(),
+            "documents",
+            json!({ "texts": [{ "text": text["id"], "fields": row["fields"] }] }),
+        )
+        .await;
+    }
     assert_eq!(get(&grouped.room(), "documents?tables=true").await["documents"][0]["rows"], 150);
     assert_eq!(column(&get(&single.room(), "documents?tables=true").await, "rows").len(), 150);
 
@@ -99,13 +111,14 @@ async fn groups_answer_like_single_texts_and_like_files() {
         let answer = ask(command, &["--relay", &grouped.link()]).await;
         let expected = ask(command, &["--relay", &single.link()]).await;
         for figure in figures {
-            assert!(!answer[figure].is_null() && answer[figure] == expected[figure], "{command:?}: {answer}");
+            assert!(
+                !answer[figure].is_null() && answer[figure] == expected[figure],
+                "{command:?}, {figure}: {} and {}",
+                answer[figure],
+                expected[figure]
+            );
         }
     }
-
-    let total = get(&grouped.room(), "words").await["total"].clone();
-    grouped.room().post("documents?name=room.zip", download).await.unwrap().ok();
-    assert_eq!(get(&grouped.room(), "words").await["total"], total);
 }
 
 #[tokio::test]

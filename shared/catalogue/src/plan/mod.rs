@@ -12,8 +12,8 @@ mod versions;
 use crate::commit::Lookup;
 use crate::records::{File, Place, Round};
 use crate::{
-    Catalogue, Commit, Edit, Fate, Fields, IndexKey, Placement, Refusal, Report, Rights, Step, Text, Texts,
-    Upload,
+    Catalogue, Commit, Container, Edit, Fate, Fields, IndexKey, Placement, Refusal, Report, Rights, Step,
+    Text, Texts, Upload,
 };
 use base::ids::DocumentId;
 use std::collections::BTreeMap;
@@ -64,12 +64,15 @@ impl<'a> Planner<'a> {
             Placement::File { file, intent } => self.place_file(&new, *file, *intent, container)?,
             Placement::Project { reading, part } => self.replace_part(&new, reading, part, container)?,
             Placement::HandIn { round, pupil } => self.hand_in(&new, *round, pupil)?,
+            Placement::DownloadedHandIn(origin) => self.restore_hand_in(&new, origin)?,
         };
 
-        // A corrected name changes the labels, but not the text.
+        // A corrected name changes the labels, but not the text. A download may be older than that correction.
         if let Some(labels) = &upload.labels
             && self.catalogue.labels_of(stands) != Some(labels)
-            && (stands == text.id || self.text(stands).is_some_and(|stored| self.rights.cover(&stored)))
+            && (stands == text.id
+                || container != Container::Download
+                    && self.text(stands).is_some_and(|stored| self.rights.cover(&stored)))
         {
             self.steps.push(Step::Label { text: stands, labels: labels.clone() });
         }

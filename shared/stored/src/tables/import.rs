@@ -6,7 +6,7 @@ use super::writing::{ATTEMPTS_MAX, Draft, Writer, too_large};
 use super::{ColumnCache, StoredTable, Tables, malformed};
 use crate::{Catalogue, Cluster, ServiceResult, request_error};
 use api::OtherVersions;
-use base::ids::DocumentId;
+use base::ids::{DocumentId, Hash};
 use base::limits;
 use base::paths::are_alike;
 use catalogue::identity::{Doubt, InDoubt, Intent, Verdict};
@@ -39,6 +39,24 @@ pub struct NewTable {
     pub id: Option<DocumentId>,
     /// The size of its file, if that is known.
     pub bytes: Option<u64>,
+    /// Set if it comes from a room's download.
+    pub download: Option<FromDownload>,
+}
+
+/// Where a table of a room's download comes from.
+#[derive(Clone, Debug)]
+pub struct FromDownload {
+    /// Its id in the room that was downloaded.
+    pub original: DocumentId,
+    /// The tables that stand for the download's earlier ones. Tables that arrive together are no versions of each other.
+    pub arrived: Vec<DocumentId>,
+}
+
+impl FromDownload {
+    /// Every download of a table has the same source.
+    fn file(&self) -> Hash {
+        Hash::of(format!("downloaded table {}", self.original).as_bytes())
+    }
 }
 
 #[derive(Debug)]
@@ -162,7 +180,10 @@ impl NewTable {
             }
             Placement::File { file, .. } => Some(Home::File { file, compared: Some(tables.ids()) }),
             Placement::Project { reading, part } => Some(Home::Project { reading, part }),
-            Placement::HandIn { .. } | Placement::Table(_) | Placement::Nowhere => None,
+            Placement::HandIn { .. }
+            | Placement::DownloadedHandIn(_)
+            | Placement::Table(_)
+            | Placement::Nowhere => None,
         }
     }
 }
@@ -180,6 +201,15 @@ impl<C: Cluster> Import<C> {
         // What it replaced would expire with it, or its rows would be kept for good.
         if new.retention != Retention::Keep {
             new.placement = Placement::ALONE;
+            new.download = None;
+        }
+        if let (Placement::File { file, intent }, Some(download)) = (&mut new.placement, &new.download) {
+            *file = Some(download.file());
+
+            // A download may be older than the table that an earlier one has restored, so it replaces that only on request.
+            if let Intent::Follow(in_doubt) = *intent {
+                *intent = Intent::Add(in_doubt);
+            }
         }
 
         let left_out =
@@ -260,6 +290,10 @@ impl<C: Cluster> Import<C> {
             // Another import may have added a table while the file was being read.
             let tables = &*catalogue.tables;
             self.base.map_or(Ok(()), |base| tables.check_readable(base))?;
+            if let Some(imported) = self.repeated_download(tables) {
+                return Ok(Ok(imported));
+            }
+
             let earlier = match self.new.placement {
                 Placement::File { file, intent }
                     if !is_repeated && intent != Intent::Add(InDoubt::KeepBoth) =>
@@ -309,6 +343,28 @@ impl<C: Cluster> Import<C> {
         Ok(Ok(imported))
     }
 
+    /// The stored table of which a download has nothing new. It may have been corrected since, and stays as it is.
+    fn repeated_download(&self, tables: &Tables) -> Option<Imported> {
+        let download = self.new.download.as_ref().filter(|_| self.new.place().is_none())?;
+        let is_same = |stored: &&StoredTable| {
+            stored.text.id == download.original || stored.listed.place.file() == Some(download.file())
+        };
+        let mut same = tables.stored.iter().filter(is_same).filter_map(|stored| tables.table(stored.text.id));
+        let table = same.find(|table| self.pairing.has_only_texts_of(table))?;
+
+        let current = table.rows().filter(|row| table.retirement(*row).is_none());
+        let mut rows: Vec<_> =
+            current.map(|row| (table.id_of(row), true)).take(limits::DOCUMENTS_MAX + 1).collect();
+        if rows.len() > limits::DOCUMENTS_MAX {
+            rows.clear();
+        }
+        let versions = OtherVersions::default();
+        let notes = vec![
+            "the room has this table already, and keeps its own fields; to get those of the download, delete the table first".to_owned(),
+        ];
+        Some(Imported { table: table.id, rows, is_unchanged: true, versions, trashed: 0, notes })
+    }
+
     /// Plans the next version of the `target`, or else a new table. The new groups have these `columns` and `texts`.
     fn plan<'a>(
         &self,
@@ -348,7 +404,7 @@ impl<C: Cluster> Import<C> {
 
         // A new value for the whole table is a later statement than what was typed for its rows.
         for (name, given) in &self.new.fields {
-            if value_of(&table.fields, name) != Some(&given.value) {
+            if target.is_some() && value_of(&table.fields, name) != Some(&given.value) {
                 table.forget_typed(name);
             }
         }

@@ -25,6 +25,10 @@ impl NewTable {
         let mut retired = Vec::new();
         let mut has_counting_source = false;
         for (stored, source) in tables.stored.iter().zip(tables.rows.tables()) {
+            if self.download.as_ref().is_some_and(|download| download.arrived.contains(&stored.text.id)) {
+                continue;
+            }
+
             let place = &stored.listed.place;
             let has_other_author = self.fields.iter().any(|(name, given)| {
                 is_same_field(name, AUTHOR)
@@ -47,7 +51,9 @@ impl NewTable {
             }
 
             let theirs = Likeness::of(digests);
-            let shares_rows = own.as_ref().is_some_and(|own| own.shares_rows_with(&theirs));
+            let is_original =
+                self.download.as_ref().is_some_and(|download| download.original == stored.text.id);
+            let shares_rows = is_original || own.as_ref().is_some_and(|own| own.shares_rows_with(&theirs));
             if !may_have_source && !shares_rows {
                 continue;
             }

@@ -42,6 +42,8 @@ impl TextSink for Checks<'_> {
     }
 
     fn rows(&mut self, group: RowGroup) -> io::Result<()> {
+        // A row without a text is left out of its table.
+        self.has_words = true;
         self.texts.rows(group)
     }
 

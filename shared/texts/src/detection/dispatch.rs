@@ -319,5 +319,5 @@ pub fn unchanged(
         }
     }
     notes.extend(unused);
-    Ok(texts.end(Metadata { encoding: text.found(), notes, fields: Vec::new() })?)
+    Ok(texts.end(Metadata { encoding: text.found(), notes, ..Metadata::default() })?)
 }

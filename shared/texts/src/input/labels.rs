@@ -44,21 +44,56 @@ impl Labels {
         encoded
     }
 
-    /// Puts `encoded` labels back into the text that they were left out of. `None` if they are damaged.
-    pub fn restore(encoded: &[u8], text: &[u8]) -> Option<Vec<u8>> {
+    /// `None` if they are damaged.
+    pub fn decode(encoded: &[u8]) -> Option<Labels> {
         let mut entries = String::new();
         DeflateDecoder::new(encoded).take(LABELS_BYTES_MAX as u64).read_to_string(&mut entries).ok()?;
 
-        let mut whole = Vec::with_capacity(text.len() + entries.len());
-        let mut rest = text;
+        let mut labels = Labels::default();
         for entry in entries.split_terminator('\0') {
-            let (lines, label) = entry.split_once(' ')?;
+            let (distance, label) = entry.split_once(' ')?;
+            labels.push(labels.last_line.checked_add(distance.parse().ok()?)?, label);
+        }
+        Some(labels)
+    }
+
+    /// Each label, after the number of lines that precede it in the text.
+    pub fn lines(&self) -> Vec<(usize, String)> {
+        let mut line = 0;
+        let mut lines = Vec::new();
+        for (distance, label) in self.entries() {
+            line += distance;
+            lines.push((line, label.to_owned()));
+        }
+        lines
+    }
+
+    /// The reverse of [`Labels::lines`].
+    pub fn of_lines(lines: &[(usize, String)]) -> Labels {
+        let mut labels = Labels::default();
+        for (line, label) in lines {
+            labels.push(labels.last_line.max(*line), label);
+        }
+        labels
+    }
+
+    /// Each label, after its distance in lines from the one before.
+    fn entries(&self) -> impl Iterator<Item = (usize, &str)> {
+        let entries = self.entries.split_terminator('\0').filter_map(|entry| entry.split_once(' '));
+        entries.map(|(distance, label)| (distance.parse().expect("`push` has written a number"), label))
+    }
+
+    /// Puts `encoded` labels back into the text that they were left out of. `None` if they are damaged.
+    pub fn restore(encoded: &[u8], text: &[u8]) -> Option<Vec<u8>> {
+        Some(Labels::decode(encoded)?.insert_into(text))
+    }
+
+    pub(crate) fn insert_into(&self, text: &[u8]) -> Vec<u8> {
+        let mut whole = Vec::with_capacity(text.len() + self.entries.len());
+        let mut rest = text;
+        for (lines, label) in self.entries() {
             let mut ends = memchr::memchr_iter(b'\n', rest).map(|end| end + 1);
-            let mut at = lines
-                .parse::<usize>()
-                .ok()?
-                .checked_sub(1)
-                .map_or(0, |last| ends.nth(last).unwrap_or(rest.len()));
+            let mut at = lines.checked_sub(1).map_or(0, |last| ends.nth(last).unwrap_or(rest.len()));
 
             // A heading's mark has to stay at the start of its line.
             if let Some(heading) = Heading::read(&rest[at..]).filter(|_| !label.ends_with('\n')) {
@@ -69,6 +104,6 @@ impl Labels {
             rest = &rest[at..];
         }
         whole.extend_from_slice(rest);
-        Some(whole)
+        whole
     }
 }

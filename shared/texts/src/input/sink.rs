@@ -1,8 +1,10 @@
 //! Where extracted texts go.
 
 use crate::input::encoding::DetectedEncoding;
-use crate::input::{Kind, Refusal, Remark};
-use rows::NewGroup;
+use crate::input::{Kind, Labels, Refusal, Remark};
+use base::ids::NodeId;
+use rows::{DownloadedTable, NewGroup};
+use serde::{Deserialize, Serialize};
 use std::io;
 
 /// Receives texts as they are extracted: for each one `begin`, any number of `text` calls, then `end`.
@@ -40,6 +42,8 @@ pub struct RowGroup {
     pub rows: NewGroup,
     /// The headers of the columns that have become texts.
     pub text_columns: Vec<String>,
+    /// Set if the table comes from a room's download.
+    pub downloaded: Option<DownloadedTable>,
 }
 
 /// The metadata of an extracted text.
@@ -52,4 +56,35 @@ pub struct Metadata {
     /// If the text is a table row: its other non-empty cells as (column name, value), in column order. An e-mail
     /// has `sender`, `date` and `subject`.
     pub fields: Vec<(String, String)>,
+    /// Set if the text comes from a room's download.
+    pub downloaded: Option<Box<DownloadedText>>,
+}
+
+/// What a room knew of a text besides its name and its fields.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DownloadedText {
+    /// Set for a transcript.
+    pub labels: Option<Labels>,
+    /// Set if a pupil has handed it in.
+    pub hand_in: Option<HandIn>,
+}
+
+/// The round and the pupil of a text in a room's download.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HandIn {
+    /// The round's name.
+    pub round: String,
+    /// Tells the round from others of that name. The rounds of release 0.4.0 have none.
+    pub round_key: Option<u64>,
+    /// The id of the pupil's browser.
+    pub browser: NodeId,
+    /// A digest of the name that the pupil typed.
+    pub pupil: u64,
+}
+
+impl Metadata {
+    /// The labels of a transcript, given the `remarks` that came while it was being read.
+    pub fn labels<'a>(&'a self, remarks: &'a [Remark]) -> Option<&'a Labels> {
+        remarks.iter().find_map(Remark::labels).or_else(|| self.downloaded.as_ref()?.labels.as_ref())
+    }
 }

@@ -67,6 +67,7 @@ impl Reader<'_> {
             encoding,
             notes: note.into_iter().chain(unused).collect(),
             fields: content.fields,
+            downloaded: None,
         })?)
     }
 }

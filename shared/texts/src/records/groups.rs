@@ -57,14 +57,18 @@ impl<'a> Groups<'a> {
         self.pass_on(last)?;
 
         notes.extend((self.empty > 0).then_some(Remark::RowsWithoutText { empty: self.empty }));
-        self.to.end(remarks, Metadata { encoding: self.to.encoding.get(), notes, fields: Vec::new() })
+        self.to.end(remarks, Metadata { encoding: self.to.encoding.get(), notes, ..Metadata::default() })
     }
 
     fn pass_on(&mut self, rows: NewGroup) -> Result<(), Refusal> {
         if !std::mem::replace(&mut self.has_begun, true) {
             self.to.texts.begin(self.to.name, self.to.kind)?;
         }
-        Ok(self.to.texts.rows(RowGroup { rows, text_columns: self.text_columns.clone() })?)
+        Ok(self.to.texts.rows(RowGroup {
+            rows,
+            text_columns: self.text_columns.clone(),
+            downloaded: None,
+        })?)
     }
 
     fn lay_out(&mut self, record: &Record<'_>) {

@@ -1,6 +1,7 @@
 //! Extracts texts from the user's files. Plain UTF-8 is used directly; other files go to a worker loaded on demand.
 
 use super::{relays, saving};
+use base::ids::DocumentId;
 use bridge::failure::{message_of, text_of};
 use bridge::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
 use bridge::{Attachment, BUILDING, READY, UploadProgress, from_value, on_demand, post_with};
@@ -34,8 +35,26 @@ pub struct InputFile {
     pub choice: Option<String>,
     /// The name of a pasted text. Unlike `name`, its ending does not choose a format.
     pub title: Option<String>,
-    /// The stored text from which the page has made it.
-    pub replaces: Option<base::ids::DocumentId>,
+    /// Set if some of its texts are stored already.
+    pub replaces: Option<Replaces>,
+}
+
+/// The stored texts whose place a file takes.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Replaces {
+    /// The text from which the page has made the file. It stays as an earlier version.
+    Text(DocumentId),
+    /// Those that were read in another encoding, which are then deleted. No other text of the file is stored again.
+    Misread(Misread),
+}
+
+/// The texts of a file whose encoding is doubtful.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Misread {
+    /// Those that are stored, each with its name and the number of its earlier namesakes in the file.
+    pub stored: Vec<(String, usize, DocumentId)>,
+    /// The names of the files that could not be read.
+    pub refused: Vec<String>,
 }
 
 impl InputFile {
@@ -43,6 +62,26 @@ impl InputFile {
     pub fn of(name: &str, text: &[u8]) -> InputFile {
         let blob = saving::blob_of(text).ok_or_else(|| "the browser has no memory for it".to_owned());
         InputFile { name: name.to_owned(), blob, encoding: None, choice: None, title: None, replaces: None }
+    }
+
+    /// The stored text that one of its texts replaces. That has this name, and this many earlier `namesakes`.
+    pub fn predecessor(&self, name: &str, namesakes: usize) -> Option<DocumentId> {
+        match self.replaces.as_ref()? {
+            Replaces::Text(text) => Some(*text),
+            Replaces::Misread(Misread { stored, .. }) => stored
+                .iter()
+                .find(|(own, earlier, _)| own == name && *earlier == namesakes)
+                .map(|(.., id)| *id),
+        }
+    }
+
+    /// Whether such a text is to be stored.
+    pub fn wants(&self, name: &str, namesakes: usize) -> bool {
+        let Some(Replaces::Misread(Misread { refused, .. })) = &self.replaces else { return true };
+
+        // A text's name can lack its file's ending, or continue its name.
+        let is_from = |file: &String| name.starts_with(file) || file.starts_with(name);
+        self.predecessor(name, namesakes).is_some() || refused.iter().any(is_from)
     }
 }
 
@@ -53,6 +92,8 @@ pub enum Found {
     Refused(RefusedFile),
     /// Its preview, as JSON.
     Table(String),
+    /// The file has tables whose rows are texts. An import reads those.
+    Rows,
 }
 
 /// Reads files sequentially. Dropping it terminates the worker.
@@ -167,12 +208,14 @@ async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, Js
     };
     let text = TextOfFile {
         name: name.clone(),
+        namesakes: 0,
         origin,
         notes: Vec::new(),
         is_encoding_doubtful: false,
         foreign: Vec::new(),
         fields: Default::default(),
         labels: None,
+        hand_in: None,
     };
     let without_mark = match content {
         Attachment::Bytes(bytes) => Attachment::Bytes(bytes.subarray(mark as u32, bytes.length())),
@@ -288,6 +331,7 @@ async fn read(
             (FromFiles::Text(text), content) => texts.push(Found::Text((text, content))),
             (FromFiles::Refused(refused), _) => texts.push(Found::Refused(refused)),
             (FromFiles::Preview(json), _) => texts.push(Found::Table(json)),
+            (FromFiles::HasTables, _) => texts.push(Found::Rows),
             (FromFiles::Progress(read), _) => {
                 if let Some(on_progress) = on_progress {
                     on_progress(UploadProgress { bytes: blob.size() as u64, bytes_stored: read });

@@ -2,8 +2,9 @@
 
 use super::controller::{Controller, counting};
 use super::loading::{Part, Render, load};
+use super::model::{Action, Arrival, EncodingQuestion};
 use crate::page::browser::address;
-use crate::page::browser::reading::InputFile;
+use crate::page::browser::reading::{InputFile, Replaces};
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use futures_util::future::LocalBoxFuture;
@@ -24,6 +25,8 @@ pub enum Files {
     Chosen(Vec<InputFile>),
     /// Made by the page. The second list has the fields of their texts, if there are any.
     Made(Vec<InputFile>, Vec<TextFields>),
+    /// Some files of an earlier arrival, in another encoding.
+    Again(Vec<InputFile>, Arrival),
 }
 
 impl Controller {
@@ -32,9 +35,21 @@ impl Controller {
         self.spawn(async move |controller| _ = controller.add(Files::Chosen(files), mode).await);
     }
 
+    /// Reads the doubtful texts of a question again, in `encoding`. They keep what was typed for them.
+    pub fn read_as(&self, question: EncodingQuestion, encoding: &str) {
+        self.dispatch(Action::Answered(question.key));
+        let again = |(file, texts)| InputFile {
+            encoding: Some(encoding.to_owned()),
+            replaces: Some(Replaces::Misread(texts)),
+            ..file
+        };
+        let files = Files::Again(question.files.into_iter().map(again).collect(), question.arrival);
+        self.spawn(async move |controller| _ = controller.add(files, question.mode).await);
+    }
+
     /// Like [`Controller::count`], and returns whether all files were accepted.
     pub async fn add(&self, files: Files, mode: Mode) -> bool {
-        let (Files::Chosen(list) | Files::Made(list, _)) = &files;
+        let (Files::Chosen(list) | Files::Made(list, _) | Files::Again(list, _)) = &files;
         if list.is_empty() {
             return false;
         }

@@ -10,6 +10,7 @@ use super::upload::{StoredText, Taken};
 use crate::client::Client;
 use crate::page::browser::address;
 use crate::page::browser::reading::{Files, Found, InputFile, ReadText};
+use base::ids::DocumentId;
 use base::limits;
 use bridge::Attachment;
 use bridge::answers::{FromAnswers, ToAnswers};
@@ -17,7 +18,6 @@ use bridge::failure::{request_error, text_of};
 use bridge::files::{Choice, FromFiles, ToFiles};
 use bridge::import::{Done, Group, Step, TableFile};
 use catalogue::identity::Intent;
-use catalogue::{Fate, Report};
 use futures_channel::oneshot;
 use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
@@ -96,6 +96,48 @@ pub(super) struct Rest {
     pub found: Vec<Found>,
 }
 
+impl Controller {
+    /// Imports the tables of some `files` whose other texts have been `taken`: those of a room's download, and those that are read again.
+    pub(super) async fn import_rows_of(
+        &self,
+        client: &Client,
+        files: &[InputFile],
+        taken: &mut Vec<Taken>,
+    ) -> Result<(), Ended> {
+        let mut with_rows = Vec::new();
+        for text in taken.iter() {
+            if let Taken::HasRows { file } = text
+                && !with_rows.contains(file)
+            {
+                with_rows.push(*file);
+            }
+        }
+
+        for file in with_rows {
+            let rest = GroupImport::start(self, client, 0).await?.file(files, file).await;
+            self.dispatch(Action::Importing(None));
+            let Some(rest) = rest? else {
+                let message = format!("{} is stored row by row, as by an earlier release", files[file].name);
+                return Err(request_error(
+                    ErrorCode::Conflict,
+                    &message,
+                    "delete it, and add its file again",
+                )
+                .into());
+            };
+            taken.extend(rest.stored);
+
+            // A download's refusals are known already.
+            for found in rest.found.into_iter().filter(|_| files[file].choice.is_some()) {
+                if let Found::Refused(why) = found {
+                    taken.push(Taken::Refused { why, file });
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
 impl GroupImport {
     /// `expected` is the number of rows in all files, as far as it is known.
     pub async fn start(
@@ -149,16 +191,17 @@ impl GroupImport {
 
     async fn read(&mut self, at: usize, file: &InputFile) -> Result<Option<Rest>, Ended> {
         let choice = file.choice.as_deref().and_then(|choice| serde_json::from_str::<Choice>(choice).ok());
-        let (Ok(blob), Some(Choice { sheet, column: Some(column), .. })) = (&file.blob, choice) else {
-            return Ok(None);
-        };
-        let label_of = |name: &str| TableNames::new(name, sheet.as_deref(), &column).of(name);
+        let Choice { sheet, column, .. } = choice.unwrap_or_default();
+        let label_of = |name: &str| Some(TableNames::new(name, sheet.as_deref(), column.as_ref()?).of(name));
+        let Ok(blob) = &file.blob else { return Ok(None) };
 
         self.progress.name.clone_from(&file.name);
         self.report(true);
-        let check = Step::Check { file: file.name.clone(), label: label_of(&file.name) };
-        if !matches!(self.step(check, Attachment::None).await?, Done::Checked(true)) {
-            return Ok(None);
+        if let Some(label) = label_of(&file.name) {
+            let check = Step::Check { file: file.name.clone(), label };
+            if !matches!(self.step(check, Attachment::None).await?, Done::Checked(true)) {
+                return Ok(None);
+            }
         }
 
         let mut reading = Files::start(&self.controller.build_notice()).await.map_err(not_loaded)?;
@@ -169,9 +212,12 @@ impl GroupImport {
         let mut open: Option<Vec<String>> = None;
         loop {
             match unless_cancelled(&mut self.cancelled, reading.hear()).await?.ok_or_else(stopped)? {
+                (FromFiles::Rows(group), _) if !file.wants(&group.name, group.namesakes) => {}
                 (FromFiles::Rows(group), content) => {
                     if open.is_none() {
-                        self.begin(&group, label_of(&group.name)).await?;
+                        let known = group.downloaded.as_ref().map(|table| table.label.clone());
+                        let label = known.or_else(|| label_of(&group.name)).ok_or_else(stopped)?;
+                        self.begin(&group, label, file.predecessor(&group.name, group.namesakes)).await?;
                         open = Some(foreign_words(&group, &content).await);
                     }
                     self.add(group, content).await?;
@@ -194,15 +240,22 @@ impl GroupImport {
         }
     }
 
-    async fn begin(&mut self, first: &Group, label: String) -> Result<(), Ended> {
+    async fn begin(
+        &mut self,
+        first: &Group,
+        label: String,
+        predecessor: Option<DocumentId>,
+    ) -> Result<(), Ended> {
+        let intent = if self.labels.insert(label.clone()) { self.intent } else { KEEP_BOTH };
         self.started_at.get_or_insert_with(js_sys::Date::now);
         let file = TableFile {
             name: first.name.clone(),
             text_columns: first.text_columns.clone(),
-            intent: if self.labels.insert(label.clone()) { self.intent } else { KEEP_BOTH },
+            intent: predecessor.map_or(intent, Intent::ReplaceThis),
             label,
             is_manager: address::is_for_manager(),
             rows_max: rows_max(),
+            downloaded: first.downloaded.clone(),
         };
         self.step(Step::Begin(file), Attachment::None).await.map(drop)
     }
@@ -226,18 +279,23 @@ impl GroupImport {
         let guess =
             origin.encoding.clone().filter(|_| text.is_encoding_doubtful).map(|name| (name, text.foreign));
         let storing = self.storing.as_mut().ok_or_else(stopped)?;
-        let (table, is_new, notes) = match ask(storing, Step::Finish(origin), Attachment::None).await? {
-            Done::Stored { table, is_new, notes } => (table, is_new, notes),
+        let (table, notes) = match ask(storing, Step::Finish(origin), Attachment::None).await? {
+            Done::Stored { table, notes } => (table, notes),
             Done::InDoubt(doubt) => return Ok(Taken::InDoubt { doubt, file }),
             _ => return Err(stopped()),
         };
 
         text.notes.extend(notes);
         self.controller.dispatch(Action::Noted(table, text.notes));
-        // A table that was stored earlier must not be deleted if the file is read again in another encoding.
-        let report =
-            Box::new(Report { upload: (!is_new).then_some((table, Fate::Unchanged)), ..Report::default() });
-        Ok(Taken::Stored(StoredText { document: table, file, row: None, guess, report }))
+        Ok(Taken::Stored(StoredText {
+            document: table,
+            name: text.name,
+            namesakes: text.namesakes,
+            file,
+            row: None,
+            guess,
+            report: Box::default(),
+        }))
     }
 
     async fn step(&mut self, step: Step, attachment: Attachment) -> Result<Done, Ended> {

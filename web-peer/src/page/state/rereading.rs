@@ -5,7 +5,7 @@ use super::controller::Controller;
 use super::model::{Model, is_of_folder};
 use crate::page::browser::address::RoomAddress;
 use crate::page::browser::http;
-use crate::page::browser::reading::InputFile;
+use crate::page::browser::reading::{InputFile, Replaces};
 use api::ROUND_FIELD;
 use base::ids::DocumentId;
 use bridge::files::Choice;
@@ -64,7 +64,7 @@ impl Controller {
                     encoding: Some("UTF-8".to_owned()),
                     choice: choice.clone(),
                     title: Some(text.name.clone()),
-                    replaces: Some(text.id),
+                    replaces: Some(Replaces::Text(text.id)),
                     ..InputFile::of(&format!("{}.txt", text.id), &content)
                 });
             }

@@ -84,11 +84,12 @@ impl Controller {
             let ask_first = |event: web_sys::Event| event.prevent_default();
             let _leaving =
                 web_sys::window().map(|window| Listener::new(window.into(), "beforeunload", ask_first));
+            controller.finish_deletions().await;
             let mut taken = Vec::new();
             let outcome = controller.import_files(&client, &files, expected, &interrupted, &mut taken).await;
             controller.dispatch(Action::Importing(None));
             match outcome {
-                Ok(()) | Err(Ended::Cancelled) => controller.count_taken(files, taken, mode).await,
+                Ok(()) | Err(Ended::Cancelled) => controller.count_taken(files, taken, None, mode).await,
                 Err(Ended::Failed(error)) => controller.complain(&error),
             }
         });
@@ -152,6 +153,7 @@ impl Controller {
                     }
                     Found::Refused(why) => taken.push(Taken::Refused { why, file: at }),
                     Found::Table(preview) => taken.push(Taken::Table { preview, file: at }),
+                    Found::Rows => {}
                 }
             }
 
@@ -185,9 +187,13 @@ impl Controller {
         let store = async |row: ReadText| {
             for interrupted in earlier {
                 if let Some(document) = interrupted.stored(&row).await {
+                    let name = row.0.name;
+                    let namesakes = row.0.namesakes;
                     let row = Some(row.0.fields);
                     return Ok(Taken::Stored(StoredText {
                         document,
+                        name,
+                        namesakes,
                         file,
                         row,
                         guess: None,

@@ -3,23 +3,24 @@
 use super::adding::Files;
 use super::controller::Controller;
 use super::doubts::UNANSWERED;
-use super::model::{Action, EncodingQuestion, PendingTable, Problem, Upload};
+use super::group_import::Ended;
+use super::model::{Action, Arrival, EncodingQuestion, PendingTable, Problem, Upload};
 use crate::client::Client;
 use crate::page::browser::reading::{
-    Found, InputFile, Plain, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text,
+    Found, InputFile, Misread, Plain, ReadText, Reading, Replaces, SMALL_FILE_BYTES, as_plain_text,
 };
 use crate::page::browser::{address, person};
 use api::OtherVersions;
 use base::ids::DocumentId;
 use base::limits;
-use bridge::files::RefusedFile;
+use bridge::files::{Choice, RefusedFile};
 use bridge::{UploadOptions, UploadProgress, Uploaded};
 use catalogue::identity::{Doubt, Intent};
 use catalogue::reserved::{is_of_table, is_own_field};
-use catalogue::{Container, Fate, Field, Origin, Placement, Report, Upload as Details};
+use catalogue::{Container, Field, Origin, Placement, Report, Rights, Upload as Details};
 use futures_util::future::{AbortHandle, Abortable};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use node::api::{Request, RequestError};
+use node::api::{Reply, Request, RequestError};
 use node::authorship::{AUTHOR, author_in};
 use node::state_machine::{Retention, TextFields};
 use std::cell::Cell;
@@ -37,6 +38,9 @@ const NAMED_MAX: usize = 20;
 
 pub(super) struct StoredText {
     pub document: DocumentId,
+    pub name: String,
+    /// How many earlier texts of its file have this name.
+    pub namesakes: usize,
     pub file: usize,
     /// Set if it is read from a table. It does not have these fields yet.
     pub row: Option<TextFields>,
@@ -47,9 +51,30 @@ pub(super) struct StoredText {
 
 pub(super) enum Taken {
     Stored(StoredText),
-    Refused { why: RefusedFile, file: usize },
-    Table { preview: String, file: usize },
-    InDoubt { doubt: Doubt, file: usize },
+    Refused {
+        why: RefusedFile,
+        file: usize,
+    },
+    Table {
+        preview: String,
+        file: usize,
+    },
+    InDoubt {
+        doubt: Doubt,
+        file: usize,
+    },
+    /// The file has tables that have yet to be imported.
+    HasRows {
+        file: usize,
+    },
+}
+
+/// The texts that were read in one doubtful encoding, or that could not be read.
+#[derive(Default)]
+struct Doubtful {
+    /// By the positions of their files.
+    texts: BTreeMap<usize, Misread>,
+    shown: Vec<String>,
 }
 
 /// Files that were added together, and which of their texts are to be stored.
@@ -67,8 +92,12 @@ impl Batch<'_> {
     }
 
     fn has(&self, file: usize, found: &Found) -> bool {
+        let Found::Text((text, _)) = found else { return self.only.is_none() };
+        if !self.files[file].wants(&text.name, text.namesakes) {
+            return false;
+        }
+
         let Some(only) = &self.only else { return true };
-        let Found::Text((text, _)) = found else { return false };
         let name = self.files[file].title.as_ref().unwrap_or(&text.name);
         only.get(&file).is_some_and(|names| names.contains(name))
     }
@@ -78,6 +107,12 @@ impl Batch<'_> {
 fn may_be_own(file: &InputFile) -> bool {
     let has_year = file.name.as_bytes().split(|byte| !byte.is_ascii_digit()).any(|digits| digits.len() == 4);
     file.choice.is_none() && (file.title.is_some() || !has_year)
+}
+
+/// Whether the user has chosen to make each row of the file a text.
+fn has_rows(file: &InputFile) -> bool {
+    let choice = file.choice.as_deref().and_then(|choice| serde_json::from_str::<Choice>(choice).ok());
+    choice.is_some_and(|choice| choice.by_row)
 }
 
 /// What to say of each text that was `found` in one of the files. Rows get `None`. Given fields take the place of a text's own.
@@ -99,6 +134,7 @@ fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<D
             return None;
         }
 
+        let predecessor = file.predecessor(&text.name, text.namesakes);
         let mut own = text.fields.clone();
         own.retain(|name, _| is_own_field(name));
         let mut fields =
@@ -107,6 +143,8 @@ fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<D
         if let (1, 1, Some(value)) = (files.len(), found.len(), person::name())
             && may_be_own(file)
             && given.is_none()
+            && text.hand_in.is_none()
+            && predecessor.is_none()
             && author_in(&text.fields).is_none()
         {
             fields.insert(AUTHOR.to_owned(), Field { value, origin: Origin::Typed });
@@ -116,10 +154,17 @@ fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<D
         let container = Container::of(&file.name, &text.name);
         let is_one_of_downloads = container == Container::Download && files.len() > 1;
         let may_collide = has_namesake || names[text.name.as_str()] > 1 || is_one_of_downloads;
-        let intent = file.replaces.map_or(batch.intent, Intent::ReplaceThis);
-        let placement = if may_collide { Placement::ALONE } else { Placement::File { file: None, intent } };
+        let placement = match predecessor {
+            Some(text) => Placement::File { file: None, intent: Intent::ReplaceThis(text) },
+            None if may_collide => Placement::ALONE,
+            None => Placement::File { file: None, intent: batch.intent },
+        };
         let labels = text.labels.clone().map(Into::into);
-        Some(Box::new(Details { placement, fields, container, bytes: Some(content.size()), labels }))
+        let mut details = Details { placement, fields, container, bytes: Some(content.size()), labels };
+        if let Some(hand_in) = text.hand_in.clone().filter(|_| address::is_for_manager()) {
+            details.restore_hand_in(hand_in, Rights::All);
+        }
+        Some(Box::new(details))
     };
     found.iter().map(details).collect()
 }
@@ -127,8 +172,16 @@ fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<D
 impl Controller {
     /// The work of [`Controller::add`]. Only `entry_points` may refer to it, or it would be part of every first load.
     pub async fn read_and_upload(self, files: Files, mode: Mode) -> bool {
+        // A text that is waiting to be deleted would be taken for its own copy, and then go.
+        self.finish_deletions().await;
+
+        let mut earlier = None;
         let (files, fields) = match files {
             Files::Made(files, fields) => (files, fields),
+            Files::Again(files, arrival) => {
+                self.reopen(earlier.insert(arrival)).await;
+                (files, Vec::new())
+            }
             Files::Chosen(mut files) => {
                 for note in texts::remove_clutter(&mut files, |file| &file.name, &mut |_| None) {
                     self.report(note + ".");
@@ -146,6 +199,9 @@ impl Controller {
         else {
             return false;
         };
+        if let Err(Ended::Failed(error)) = self.import_rows_of(&client, &files, &mut taken).await {
+            self.complain(&error);
+        }
         let are_accepted =
             !taken.iter().any(|text| matches!(text, Taken::Refused { .. } | Taken::InDoubt { .. }));
 
@@ -156,30 +212,13 @@ impl Controller {
             }
         }
         self.set_fields(rows).await;
-        self.count_taken(files, taken, mode).await;
+        self.count_taken(files, taken, earlier, mode).await;
         are_accepted
     }
 
     /// Shows or hides the notice that the worker for files is still being built.
     pub fn build_notice(&self) -> impl Fn(bool) {
         |is_waiting| self.dispatch(Action::WaitingForBuild(is_waiting))
-    }
-
-    /// Reads the files again, the uncertain ones in `encoding`. Discards the earlier texts and job.
-    pub fn read_as(&self, question: EncodingQuestion, encoding: &str) {
-        let EncodingQuestion { mut files, unsure, documents, job, mode, .. } = question;
-        self.dispatch(Action::ReadAgain(files.clone()));
-        unsure.into_iter().for_each(|at| files[at].encoding = Some(encoding.to_owned()));
-        self.spawn(async move |controller| {
-            // The job may have finished, and the texts may be deleted already.
-            if let Some(job) = job {
-                let _ = controller.ask(Request::CancelJob { job }).await;
-            }
-            for document in documents {
-                let _ = controller.ask(Request::DeleteDocument { document }).await;
-            }
-            controller.count(files, mode);
-        });
     }
 
     /// Stores the texts of the files, and asks once about all that may be versions. Those stay in doubt if the user cancels.
@@ -248,13 +287,15 @@ impl Controller {
                 }
                 Found::Refused(why) => Ok(Taken::Refused { why, file }),
                 Found::Table(preview) => Ok(Taken::Table { preview, file }),
+                Found::Rows => Ok(Taken::HasRows { file }),
             }
         });
         // Results arrive in order, so all earlier files are done.
         let advance = |(Taken::Stored(StoredText { file, .. })
                        | Taken::Refused { file, .. }
                        | Taken::Table { file, .. }
-                       | Taken::InDoubt { file, .. }): &Taken| {
+                       | Taken::InDoubt { file, .. }
+                       | Taken::HasRows { file }): &Taken| {
             self.dispatch(Action::FilesDone(file - done.replace(*file)));
         };
         stored.buffered(at_once).inspect_ok(advance).try_collect().await
@@ -267,6 +308,10 @@ impl Controller {
         file: &InputFile,
         plain: impl Future<Output = Option<Plain>>,
     ) -> Option<Vec<Found>> {
+        if has_rows(file) {
+            return plain.await.map(|_| vec![Found::Rows]);
+        }
+
         let key = self.next_key();
         let (handle, registration) = AbortHandle::new_pair();
         let cancel_reading = Some(Callback::from(move |()| handle.abort()));
@@ -320,9 +365,10 @@ impl Controller {
         let origin = text.origin;
         let guess =
             origin.encoding.clone().filter(|_| text.is_encoding_doubtful).map(|name| (name, text.foreign));
-        let row = Some(text.fields).filter(|_| details.is_none());
+        let row = details.is_none().then_some(text.fields);
+        let name = text.name;
         let options =
-            UploadOptions { name: text.name, retention: Retention::Keep, origin: Some(origin), details };
+            UploadOptions { name: name.clone(), retention: Retention::Keep, origin: Some(origin), details };
         let (document, report) = match client.upload(content, options, on_progress).await? {
             Uploaded::Stored { document, report } => (document, report),
             Uploaded::InDoubt(doubt) => return Ok(Taken::InDoubt { doubt, file }),
@@ -332,65 +378,101 @@ impl Controller {
         if !text.notes.is_empty() {
             self.dispatch(Action::Noted(document, text.notes));
         }
-        Ok(Taken::Stored(StoredText { document, file, row, guess, report }))
+        Ok(Taken::Stored(StoredText { document, name, namesakes: text.namesakes, file, row, guess, report }))
     }
 
-    pub(super) async fn count_taken(&self, files: Vec<InputFile>, taken: Vec<Taken>, mode: Mode) {
+    /// Counts what was `taken` of the files, and asks about doubtful encodings. `earlier` is the arrival of which they were read again.
+    pub(super) async fn count_taken(
+        &self,
+        files: Vec<InputFile>,
+        taken: Vec<Taken>,
+        earlier: Option<Arrival>,
+        mode: Mode,
+    ) {
         let mut documents = Vec::new();
-        let mut added = Vec::new();
         let mut rows = BTreeSet::new();
         let mut versions = OtherVersions::default();
+        let mut misread = Vec::new();
         let mut refused = Vec::new();
-        // Ask once per guessed encoding.
-        let mut questions: BTreeMap<Option<String>, (Vec<usize>, Vec<String>)> = BTreeMap::new();
+        let mut doubtful = BTreeMap::<Option<String>, Doubtful>::new();
         for text in taken {
-            let (file, encoding, words) = match text {
-                Taken::Stored(StoredText { document, file, row, guess, report }) => {
+            match text {
+                Taken::Stored(StoredText { document, name, namesakes, file, row, guess, mut report }) => {
                     documents.push(document);
                     rows.extend(row.map(|_| document));
-                    // Reading the files again discards only what they have added.
-                    if !matches!(report.upload, Some((_, Fate::Unchanged))) {
-                        added.push(document);
+                    if matches!(files[file].replaces, Some(Replaces::Misread(_))) {
+                        let predecessor = files[file].predecessor(&name, namesakes);
+                        misread.extend(report.replaced.extract_if(.., |old| Some(*old) == predecessor));
                     }
                     versions.append(OtherVersions { replaced: report.replaced, kept: report.kept });
-                    let Some((encoding, foreign)) = guess else { continue };
-                    (file, Some(encoding), foreign)
+                    if let Some((encoding, words)) = guess {
+                        let question = doubtful.entry(Some(encoding)).or_default();
+                        question.texts.entry(file).or_default().stored.push((name, namesakes, document));
+                        question.shown.extend(words);
+                    }
                 }
-                Taken::Refused { why, file } if why.wants_encoding => (file, None, vec![why.name]),
+                Taken::Refused { why, file } if why.wants_encoding => {
+                    let question = doubtful.entry(None).or_default();
+                    question.texts.entry(file).or_default().refused.push(why.name.clone());
+                    question.shown.push(why.name);
+                }
+                Taken::Refused { why, .. } => refused.push(why),
                 Taken::Table { preview, file } => {
-                    let file = files[file].clone();
+                    let file = InputFile { replaces: None, ..files[file].clone() };
                     let preview = preview.into();
                     self.dispatch(Action::TableFound(PendingTable { key: self.next_key(), file, preview }));
-                    continue;
                 }
-                Taken::Refused { why, .. } => {
-                    refused.push(why);
-                    continue;
-                }
-                Taken::InDoubt { .. } => continue,
-            };
-            let (unsure, shown) = questions.entry(encoding).or_default();
-            if unsure.last() != Some(&file) {
-                unsure.push(file);
+                Taken::InDoubt { .. } | Taken::HasRows { .. } => {}
             }
-            shown.extend(words);
         }
         self.name_refused(&refused);
         versions.append(self.replace_rows(&rows).await);
         self.dispatch(Action::Replaced(versions));
 
-        // Two equal files can stand for one text.
-        let mut seen = BTreeSet::new();
-        documents.retain(|id| seen.insert(*id));
-        self.dispatch(Action::Arrived(documents.clone()));
-        let job = if documents.is_empty() { None } else { self.submit(documents.clone(), mode).await };
-        for (encoding, (unsure, mut shown)) in questions {
+        let mut arrival =
+            earlier.unwrap_or_else(|| Arrival { key: self.next_key(), documents: Vec::new(), job: None });
+        arrival.documents.extend(documents);
+        let arrival = self.count_arrival(arrival, &misread, mode).await;
+        for (encoding, Doubtful { texts, mut shown }) in doubtful {
             shown.truncate(NAMED_MAX);
-            let key = self.next_key();
-            let files = files.clone();
-            let documents = added.clone();
-            let question = EncodingQuestion { key, files, unsure, encoding, shown, documents, job, mode };
-            self.dispatch(Action::Asked(question));
+            let files = texts.into_iter().map(|(file, texts)| (files[file].clone(), texts)).collect();
+            let arrival = arrival.clone();
+            self.dispatch(Action::Asked(EncodingQuestion {
+                key: self.next_key(),
+                files,
+                encoding,
+                shown,
+                arrival,
+                mode,
+            }));
+        }
+    }
+
+    /// Deletes the `misread` texts of an arrival, which have been replaced, and counts the others.
+    async fn count_arrival(&self, mut arrival: Arrival, misread: &[DocumentId], mode: Mode) -> Arrival {
+        for &document in misread {
+            // If this fails, the text stays as an earlier version.
+            let _ = self.ask(Request::DeleteDocument { document }).await;
+        }
+
+        // Two equal files can stand for one text.
+        let mut seen: BTreeSet<DocumentId> = misread.iter().copied().collect();
+        arrival.documents.retain(|id| seen.insert(*id));
+        self.dispatch(Action::Arrived(arrival.documents.clone()));
+        if !arrival.documents.is_empty() {
+            arrival.job = self.submit(arrival.documents.clone(), mode).await;
+        }
+        self.dispatch(Action::ReadAgain(arrival.clone()));
+        arrival
+    }
+
+    /// Ends the count of an arrival, which would keep its texts from being replaced, and forgets those that were deleted since.
+    async fn reopen(&self, arrival: &mut Arrival) {
+        if let Some(job) = arrival.job.take() {
+            let _may_have_finished = self.ask(Request::CancelJob { job }).await;
+        }
+        if let Some(Ok(Reply::Texts { documents, .. })) = self.ask(Request::ListTexts).await {
+            arrival.documents.retain(|id| documents.binary_search_by_key(id, |text| text.id).is_ok());
         }
     }
 

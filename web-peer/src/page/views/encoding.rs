@@ -41,9 +41,9 @@ pub fn encoding_question(controller: &Controller, question: &EncodingQuestion) -
         let question = question.clone();
         move |event: Event| controller.read_as(question.clone(), &value_of(&event))
     };
-    let files = match question.unsure[..] {
-        [only] if question.encoding.is_some() => format!("1 file ({})", question.files[only].name),
-        _ => plural(question.unsure.len() as u64, "file", "files"),
+    let files = match &question.files[..] {
+        [(only, _)] if question.encoding.is_some() => format!("1 file ({})", only.name),
+        _ => plural(question.files.len() as u64, "file", "files"),
     };
     let shown = question.shown.join(", ");
     let id = format!("encoding-{key}");

@@ -3,7 +3,7 @@
 //! The zip crate needs the directory at the end for entries that have their sizes after their data (APPNOTE, 4.3.9). Ours are all deflated,
 //! so their data shows where they end, and the index comes first.
 
-use super::{Entry, INDEX, KIND, MISSING, TABLE, parse_index};
+use super::{Entry, INDEXES, KIND, is_for_people, parse_index};
 use crate::input::Refusal;
 use crate::input::unpack::load;
 use crate::records::Reader;
@@ -29,7 +29,9 @@ const ZIP64_EXTRA: &[u8] = &[1, 0];
 
 /// Whether a zip file begins like a room's archive.
 pub fn is_beginning(bytes: &[u8]) -> bool {
-    bytes.get(HEADER_BYTES..).is_some_and(|name| name.starts_with(INDEX.as_bytes()))
+    bytes
+        .get(HEADER_BYTES..)
+        .is_some_and(|name| INDEXES.iter().any(|index| name.starts_with(index.as_bytes())))
 }
 
 impl Reader<'_> {
@@ -39,13 +41,13 @@ impl Reader<'_> {
         while let Some((name, content)) = next_entry(&mut file)? {
             let mut content = self.budget.count_output(content);
             match name.as_str() {
-                INDEX => {
+                name if INDEXES.contains(&name) => {
                     for entry in parse_index(&load(&mut content, &mut self.permit)?)? {
                         index.insert(entry.file.clone(), entry);
                     }
                 }
-                TABLE | MISSING => _ = io::copy(&mut content, &mut io::sink())?,
-                _ => self.text_of_room(index.remove(&name).ok_or_else(changed)?, &mut content)?,
+                name if is_for_people(name) => _ = io::copy(&mut content, &mut io::sink())?,
+                _ => self.entry_of_room(index.remove(&name).ok_or_else(changed)?, &mut content)?,
             }
         }
 

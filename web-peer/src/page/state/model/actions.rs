@@ -1,10 +1,10 @@
 //! All that can change the page's state, and what each action does.
 
 use super::{
-    Deletion, EncodingQuestion, End, Model, PendingTable, Problem, TableProgress, Upload, VersionQuestion,
+    Arrival, Deletion, EncodingQuestion, End, Model, PendingTable, Problem, TableProgress, Upload,
+    VersionQuestion,
 };
 use crate::client::Notice;
-use crate::page::browser::reading::InputFile;
 use crate::page::state::fields::AllFields;
 use crate::page::state::lists::Changed;
 use crate::page::state::loading::Panel;
@@ -44,8 +44,8 @@ pub enum Action {
     TableFound(PendingTable),
     /// The prompt or table with this key was answered or dismissed.
     Answered(u32),
-    /// The files are read again, which replaces other prompts about them.
-    ReadAgain(Vec<InputFile>),
+    /// Some texts of this arrival were read again, which the other prompts about it need to know.
+    ReadAgain(Arrival),
     Noted(DocumentId, Vec<String>),
     /// The user added this many files.
     FilesAdded(usize),
@@ -93,7 +93,13 @@ impl Reducible for Model {
                 model.doubts.retain(|question| question.key != key);
                 model.tables.retain(|table| table.key != key);
             }
-            Action::ReadAgain(files) => model.questions.retain(|question| question.files != files),
+            Action::ReadAgain(arrival) => {
+                for question in
+                    model.questions.iter_mut().filter(|question| question.arrival.key == arrival.key)
+                {
+                    question.arrival = arrival.clone();
+                }
+            }
             Action::Noted(document, notes) => {
                 model.notes.insert(document, notes);
             }

@@ -8,6 +8,7 @@ use crate::page::state::question::Question;
 use crate::page::state::{plays, word_rules};
 use base::ids::DocumentId;
 use bridge::files::TextsOfJob;
+use catalogue::reserved::has_successor;
 use node::state_machine::{Job, JobKind, JobState};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -50,12 +51,14 @@ impl Model {
         counts.max_by_key(|job| (job.documents.len(), job.submitted_at)).filter(|_| !self.may_count())
     }
 
-    /// Returns the selected job, or else the newest explicit one, preferring this tab's own. Other users' questions do not affect it.
+    /// Returns the selected job, or else the newest explicit one of current texts, preferring this tab's own. Other users' questions do not affect it.
     fn latest_job(&self) -> Option<&Rc<Job>> {
         let is_shown = |job: &&Rc<Job>| !self.went_with_its_text(job);
         (self.selected.and_then(|id| self.jobs.get(&id)).filter(is_shown)).or_else(|| {
             let is_explicit = |job: &&Rc<Job>| !self.common.contains(&job.id) && !job.is_slow();
-            let ordered = self.jobs.values().filter(is_shown).filter(is_explicit);
+            let is_replaced = |text: &DocumentId| self.fields.get(text).is_some_and(has_successor);
+            let is_current = |job: &&Rc<Job>| !job.documents.iter().any(is_replaced);
+            let ordered = self.jobs.values().filter(is_shown).filter(is_explicit).filter(is_current);
             let is_own = |job: &Job| job.by.as_ref().is_some_and(|by| self.is_me(by.id));
             ordered.max_by_key(|job| (is_own(job), job.submitted_at, job.id))
         })

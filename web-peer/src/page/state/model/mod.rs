@@ -14,7 +14,7 @@ use super::loading::Panel;
 use super::member_names::Unnamed;
 use super::question::Question;
 use crate::page::browser::address;
-use crate::page::browser::reading::InputFile;
+use crate::page::browser::reading::{InputFile, Misread};
 use api::{OtherVersions, TableSummary};
 use base::ids::{DocumentId, JobId, NodeId};
 use bridge::{Connection, Relays, SelfView, StorageView, UploadProgress};
@@ -160,16 +160,23 @@ pub struct Problem {
 #[derive(Clone, Debug, PartialEq)]
 pub struct EncodingQuestion {
     pub key: u32,
-    /// All files that were added together, not only the doubtful ones.
-    pub files: Vec<InputFile>,
-    pub unsure: Vec<usize>,
+    /// The doubtful files, each with its doubtful texts.
+    pub files: Vec<(InputFile, Misread)>,
     /// The encoding used, or `None` if the files could not be read.
     pub encoding: Option<String>,
     /// Sample words that depend on the encoding, or the file names.
     pub shown: Vec<String>,
+    pub arrival: Arrival,
+    pub mode: Mode,
+}
+
+/// All texts that were added together, and their count.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Arrival {
+    /// It stays the same when some of them are read again.
+    pub key: u32,
     pub documents: Vec<DocumentId>,
     pub job: Option<JobId>,
-    pub mode: Mode,
 }
 
 /// A prompt that asks whether files replace stored texts.

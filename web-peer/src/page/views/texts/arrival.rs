@@ -1,5 +1,6 @@
 //! Confirms that someone's texts are stored, and lets them correct the guess at who wrote them.
 
+use crate::page::browser::format::count;
 use crate::page::browser::{address, person};
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::{Action, ModelProps};
@@ -22,6 +23,7 @@ pub fn Arrival(ModelProps { model }: &ModelProps) -> Html {
         .filter_map(|id| model.documents.get(id))
         .filter(|text| !text.is_table())
         .collect();
+    let rows: usize = model.arrived.iter().filter_map(|id| Some(model.rows_of(*id)?.rows)).sum();
     // This scrolls to it, and screen readers read it.
     use_effect_with(texts.first().map(|text| text.id), |_| _ = address::focus("arrival"));
     let author = |id| model.fields.get(id).and_then(author_in);
@@ -62,11 +64,11 @@ pub fn Arrival(ModelProps { model }: &ModelProps) -> Html {
     html! {
         <div id="arrival" class="suggestion" role="status" tabindex="-1">
             <p>
-                if texts.len() == 1 {
+                if texts.len() + rows == 1 {
                     <strong>{ "✓ Your text was added" }</strong><br />
                     <bdi>{ &first.name }</bdi>{ author(&first.id).map(|author| html! { <>{ ", by " }<bdi>{ author }</bdi></> }) }
                 } else {
-                    <strong>{ format!("✓ Your {} texts were added", texts.len()) }</strong>
+                    <strong>{ format!("✓ Your {} texts were added", count((texts.len() + rows) as u64)) }</strong>
                 }
             </p>
             <button onclick={controller.on_click(|it| it.dispatch(Action::Arrived(Vec::new())))}>{ "OK" }</button>
