@@ -29,6 +29,7 @@ mod first_minute;
 mod first_screen;
 mod hand_ins;
 mod hosts;
+mod identity;
 mod keys;
 mod lab;
 mod leaving;

@@ -1,5 +1,6 @@
 //! Asks which column of a table has the text.
 
+use super::earlier::Earlier;
 use super::{
     Add, Dialog, Props, beginning_with, interrupted, more_files, previewed, sample, use_add, waiting,
 };
@@ -59,7 +60,7 @@ impl Chosen {
             columns.map(|(_, column)| column.name.clone()).collect()
         };
         Choice {
-            sheet: Some(table.name.clone()).filter(|_| !text.sheets.is_empty() && !self.has_all_sheets),
+            sheet: (!text.sheets.is_empty() && !self.has_all_sheets).then_some(table.name.clone()),
             column: Some(table.columns[self.column].name.clone()),
             by_row: self.by_row,
             left_out: names(false),
@@ -121,7 +122,7 @@ fn all_cells(model: &Model, add: &Add) -> Html {
 }
 
 #[component]
-pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html {
+pub fn Columns(Props { model, table: pending, text, on_close, on_fields }: &Props) -> Html {
     let headers = |text: &PreviewedText| {
         text.tables.first().map(|table| table.columns.iter().map(|it| it.name.clone()).collect::<Vec<_>>())
     };
@@ -130,7 +131,12 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
     let alike = use_memo(model.tables.len(), |_| waiting(model, &|other| headers(other) == headers(text)));
 
     let begun = use_memo((), |()| interrupted(model, pending));
+    let earlier = use_memo((), |()| Earlier::find(model, &pending.file.name, text));
     let state = use_state(|| {
+        if let Some(Earlier { table, text_column, fields, .. }) = (*earlier).clone() {
+            return Some(Chosen { fields, ..Chosen::new(text, table, Some(text_column)) });
+        }
+
         let former = begun.as_deref().and_then(|table| Some(table.source.rsplit_once(", column ")?.1));
         let columns = &text.tables.first()?.columns;
         Some(Chosen::new(
@@ -244,6 +250,12 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
             } else if table.records > rows_max {
                 <p class="quiet">{ format!("Here a table has at most {} rows, so all of these become one text. Split the file to keep them apart.", count(rows_max as u64)) }</p>
             }
+            if let Some(earlier) = &*earlier {
+                <p id="earlier-table">
+                    { "These choices start from those of " }<bdi>{ &earlier.name }</bdi>
+                    { format!(" ({}). If this is a new version, you can replace it next.", plural(earlier.rows as u64, "row", "rows")) }
+                </p>
+            }
             if let Some(begun) = &*begun {
                 <p>{ format!("An interrupted import has stored {}. With the same column, it continues there.", plural(begun.rows.len() as u64, "row", "rows")) }</p>
             }
@@ -252,6 +264,9 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
                 <button id="use-table" class="primary" disabled={filled == 0} onclick={add.rows_on_click(&alike, chosen.choice(text), filled as usize + *rows_of_others)}>{ label }</button>
                 <button onclick={on_close.reform(drop)}>{ "Cancel" }</button>
                 { everything }
+                if let Some(on_fields) = on_fields {
+                    <button id="use-as-fields" class="link" onclick={on_fields.reform(drop)}>{ "Use it as the fields of stored texts" }</button>
+                }
             </p>
         </Dialog>
     }

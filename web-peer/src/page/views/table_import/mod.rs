@@ -3,6 +3,7 @@
 mod annotations;
 mod candidates;
 mod columns;
+mod earlier;
 mod metadata;
 
 use crate::page::browser::address;
@@ -14,6 +15,7 @@ use crate::page::state::table_import::Interrupted;
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::markup::progress_bar;
 use bridge::files::Choice;
+use earlier::Earlier;
 use std::rc::Rc;
 use texts::{Preview, PreviewedText, Table};
 use web_sys::HtmlDialogElement;
@@ -52,8 +54,12 @@ fn Pending(ModelProps { model }: &ModelProps) -> Html {
     let matched = use_memo((texts, rows.is_some()), |_| {
         metadata::Matched::find(text?, &candidates::Candidates::new(model, rows.as_ref()?))
     });
-    // The rows of an interrupted import name texts of the room too.
-    let is_text = use_state(|| model.tables.first().and_then(|table| interrupted(model, table)).is_some());
+    // So do the rows of an interrupted import, and those of an export under another name.
+    let is_text = use_state(|| {
+        (*table).as_ref().is_some_and(|(text, table)| {
+            interrupted(model, table).is_some() || Earlier::find(model, &table.file.name, text).is_some()
+        })
+    });
     let Some((text, table)) = &*table else { return Html::default() };
     let key = table.key;
     let on_close = Callback::from(move |()| controller.dispatch(Action::Answered(key)));
@@ -68,7 +74,8 @@ fn Pending(ModelProps { model }: &ModelProps) -> Html {
             html! { <annotations::Annotations model={model.clone()} table={table.clone()} text={text.clone()} {on_close} /> }
         }
         None => {
-            html! { <columns::Columns model={model.clone()} table={table.clone()} text={text.clone()} {on_close} /> }
+            let on_fields = matched.is_some().then(|| Callback::from(move |()| is_text.set(false)));
+            html! { <columns::Columns model={model.clone()} table={table.clone()} text={text.clone()} {on_close} {on_fields} /> }
         }
     }
 }
@@ -91,6 +98,9 @@ pub struct Props {
     pub table: PendingTable,
     pub text: PreviewedText,
     pub on_close: Callback<()>,
+    /// Set if the file's rows name stored texts, whose fields they could be.
+    #[prop_or_default]
+    pub on_fields: Option<Callback<()>>,
 }
 
 /// The unfinished import of a file with this name.

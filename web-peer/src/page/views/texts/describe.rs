@@ -2,7 +2,7 @@
 
 use crate::page::browser::format::plural;
 use crate::page::state::controller::use_controller;
-use crate::page::state::model::ModelProps;
+use crate::page::state::model::{Model, ModelProps};
 use crate::page::widgets::markup::{value_of, warning};
 use crate::page::widgets::text_checkboxes::Ticks;
 use base::ids::DocumentId;
@@ -27,6 +27,19 @@ pub fn Describe(props: &ModelProps) -> Html {
     }
 }
 
+/// What a change of these texts reaches. A table stands for all its rows, whichever of them the list shows.
+fn extent(model: &Model, texts: &[Rc<Document>]) -> String {
+    let tables: Vec<usize> = texts.iter().filter_map(|text| Some(model.rows_of(text.id)?.rows)).collect();
+    let singles = plural((texts.len() - tables.len()) as u64, "text", "texts");
+    let rows = plural(tables.iter().sum::<usize>() as u64, "row", "rows");
+    let whole = if tables.len() == 1 { "a whole table" } else { "whole tables" };
+    match tables.len() {
+        0 => singles,
+        all if all == texts.len() => format!("{whole} of {rows}"),
+        _ => format!("{singles} and {whole} of {rows}"),
+    }
+}
+
 #[component]
 fn Form(props: &ModelProps) -> Html {
     let controller = use_controller();
@@ -40,9 +53,11 @@ fn Form(props: &ModelProps) -> Html {
     let names: BTreeSet<&str> =
         fields.iter().filter(|field| !field.is_table()).map(|field| &*field.name).chain(USUAL).collect();
     let same = fields.iter().find(|field| field.name.to_lowercase() == name.trim().to_lowercase());
+    let meant: Vec<Rc<Document>> =
+        texts.iter().filter(|text| texts.len() == 1 || ticked.contains(&text.id)).cloned().collect();
 
     let submit = {
-        let texts = texts.clone();
+        let meant = meant.clone();
         let ticked = ticked.clone();
         let name = name.clone();
         let value = value.clone();
@@ -50,15 +65,13 @@ fn Form(props: &ModelProps) -> Html {
         let model = props.model.clone();
         move |event: SubmitEvent| {
             event.prevent_default();
-            let is_meant = |text: &&Rc<Document>| texts.len() == 1 || ticked.contains(&text.id);
-            let meant: Vec<Rc<Document>> = texts.iter().filter(is_meant).cloned().collect();
             let changes = TextFields::from([(name.trim().to_owned(), value.trim().to_owned())]);
             if meant.is_empty() {
                 return outcome.set(Some(Err("Select at least one text.".to_owned())));
             }
 
             let copies = model.copies_of(&meant).into_iter().map(|id| (id, changes.clone())).collect();
-            let about = plural(meant.len() as u64, "text", "texts");
+            let about = extent(&model, &meant);
             let saved = match value.trim() {
                 "" => format!("Removed {} from {about}.", name.trim()),
                 value => format!("Set {} to {value} for {about}.", name.trim()),
@@ -103,7 +116,7 @@ fn Form(props: &ModelProps) -> Html {
                 <datalist id="values">
                     { for same.iter().flat_map(|field| &field.values).map(|value| html! { <option value={value.label.clone()} /> }) }
                 </datalist>
-                <button type="submit">{ "Save" }</button>
+                <button type="submit">{ if meant.is_empty() { "Save".to_owned() } else { format!("Save for {}", extent(&props.model, &meant)) } }</button>
             </div>
             <p class="quiet">{ "Clear the value to remove the field." }</p>
             { match &*outcome {
