@@ -183,8 +183,9 @@ impl Tab {
     /// Drops files onto an element, as if dragged from a file manager.
     pub async fn drop_files(&self, target: &str, files: &[&Path]) {
         // With autocomplete, Chromium may save the files' names in its profile, which a real drop does not cause.
+        // The input stays outside the body, which the application empties when it starts.
         self.run(
-            "const hand = document.body.appendChild(document.createElement('input'));
+            "const hand = document.documentElement.appendChild(document.createElement('input'));
              Object.assign(hand, { id: 'hand', type: 'file', multiple: true, autocomplete: 'off' });",
         )
         .await;
