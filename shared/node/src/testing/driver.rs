@@ -161,6 +161,9 @@ impl Cluster {
                 disk.refused += 1;
                 (ticket, Err(BlockError::Full))
             }
+            BlockOp::Put { ticket, .. } if disk.is_read_only => {
+                (ticket, Err(BlockError::Failed("read-only".to_owned())))
+            }
             BlockOp::Put { ticket, name, bytes } => (
                 ticket,
                 disk.write(name, bytes).map(|()| BlockOutcome::Stored).map_err(|_| BlockError::Damaged),

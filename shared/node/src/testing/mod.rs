@@ -85,6 +85,7 @@ struct Disk {
     /// Corrupted blocks.
     rotten: BTreeSet<BlockName>,
     is_full: bool,
+    is_read_only: bool,
     /// The number of blocks rejected for lack of space.
     refused: u32,
     /// The blocks that tasks have read whole.
@@ -251,6 +252,11 @@ impl Cluster {
     /// Sets whether a member's disk is full.
     pub fn fill(&mut self, id: NodeId, is_full: bool) {
         self.members.get_mut(&id).expect("a member of this test").disk.is_full = is_full;
+    }
+
+    /// Fails every further write of a block.
+    pub fn make_read_only(&mut self, id: NodeId) {
+        self.members.get_mut(&id).expect("a member of this test").disk.is_read_only = true;
     }
 
     /// The number of blocks that a member's disk rejected for lack of space.

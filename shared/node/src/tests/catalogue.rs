@@ -253,6 +253,26 @@ fn a_full_room_erases_its_trash_for_a_manager_whose_text_can_fit_but_not_for_a_p
 }
 
 #[test]
+fn a_failing_disk_does_not_cost_the_trash() {
+    let (mut cluster, nodes) = with_servers(905, 1);
+    let at = nodes[0];
+    let old = text_of_words(1, 10_000);
+    let text = store(&mut cluster, at, "a", &old, of_project("a", &old)).unwrap();
+    edit(&mut cluster, at, Edit::MissFiles(vec!["a".into()])).unwrap();
+    cluster.make_read_only(at);
+
+    // By the second upload, the store reports that it has no space.
+    for _ in 0..2 {
+        let refusal = store(&mut cluster, at, "b", b"new", Upload { bytes: Some(3), ..by_name(&[]) });
+        cluster.run_for(Duration::from_secs(2));
+        assert_eq!(
+            (refusal.unwrap_err().code, trash(&mut cluster, at)),
+            (ErrorCode::StorageFull, vec![text.id])
+        );
+    }
+}
+
+#[test]
 fn the_chunks_of_a_failed_upload_do_not_cost_the_trash() {
     let mut config = Cluster::new(0).config;
     config.store_bytes_max = 5 << 20;

@@ -42,6 +42,11 @@ impl Capacity {
         self.closed_until.is_some()
     }
 
+    /// Whether it is closed for a reason that freeing space does not remove.
+    pub fn has_failed(&self) -> bool {
+        self.is_closed() && !self.is_full
+    }
+
     pub fn begin_write(&mut self, bytes: u64) {
         self.pending_bytes += bytes;
     }
@@ -90,7 +95,7 @@ impl Capacity {
 
     /// Bytes that deleting results should free.
     pub fn bytes_to_free(&self, content_bytes: u64) -> u64 {
-        let Some(bytes) = self.bytes(content_bytes).filter(|_| !self.is_closed() || self.is_full) else {
+        let Some(bytes) = self.bytes(content_bytes).filter(|_| !self.has_failed()) else {
             return 0;
         };
         // Without a quota, the content of a full disk approximates its size.

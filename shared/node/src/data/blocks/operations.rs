@@ -44,7 +44,14 @@ impl Blocks {
     pub(super) fn put(&mut self, context: &mut Context<'_>, name: BlockName, bytes: Bytes, purpose: Purpose) {
         let length = bytes.len() as u64;
         if !self.has_space(context, name, length) {
-            return self.done(context, Operation { name, bytes: length, purpose }, Err(BlockError::Full));
+            // An uploader erases texts for a store that is full.
+            let error = match purpose {
+                Purpose::Take { .. } | Purpose::Upload { .. } if self.capacity.has_failed() => {
+                    BlockError::Failed("a recent write has failed".to_owned())
+                }
+                _ => BlockError::Full,
+            };
+            return self.done(context, Operation { name, bytes: length, purpose }, Err(error));
         }
         self.capacity.begin_write(length);
         let ticket = self.start(context, name, length, purpose);

@@ -66,7 +66,7 @@ pub(super) enum Next {
     Wait,
     /// The chunk is durable on as many holders as possible, including enough voters.
     Stored(Vec<NodeId>),
-    /// Too few members have disk space.
+    /// Too few members have disk space, or can write it.
     Full,
 }
 
@@ -112,11 +112,7 @@ impl Chunk {
             .collect();
         let durable: Vec<Place> =
             able.iter().filter(|place| state(place) == Some(Holder::Durable)).copied().collect();
-        let lacks_room = |able: &[Place]| {
-            let missing = copies.voters_missing(able.iter());
-            able.len() < copies.min || missing != copies.voters_missing(places.iter())
-        };
-        if able.len() < places.len() && lacks_room(&able) {
+        if able.len() < places.len() && !are_enough(&able, places, copies) {
             return Next::Full;
         }
         let copies = Copies { wanted: copies.wanted.min(able.len()).max(copies.min).max(1), ..copies };
@@ -141,6 +137,23 @@ impl Chunk {
             more => more,
         };
         if more.is_empty() { Next::Wait } else { Next::Put(more) }
+    }
+
+    /// The members that were passed over because they report no space. A store that has failed reports none either.
+    pub fn unasked_without_space(&self, places: &[Place]) -> Vec<NodeId> {
+        let is_unasked = |place: &&Place| place.is_full && !self.holders.contains_key(&place.node);
+        places.iter().filter(is_unasked).map(|place| place.node).collect()
+    }
+
+    /// Whether freeing space can help. It cannot where a write has failed for another reason.
+    pub fn lacks_only_space(&self, places: &[Place], copies: Copies) -> bool {
+        let is_sound = |place: &Place| match self.holders.get(&place.node) {
+            Some(Holder::Unfit { full }) => *full,
+            Some(Holder::Durable | Holder::Asked { .. }) => true,
+            _ => !place.is_full,
+        };
+        let sound: Vec<Place> = places.iter().copied().filter(is_sound).collect();
+        are_enough(&sound, places, copies)
     }
 
     /// Records a put. A node that has answered late before (`is_slow`) gets a longer timeout on each attempt, so that retries
@@ -215,6 +228,11 @@ impl Chunk {
     pub fn is_doubted(&self) -> bool {
         self.holders.values().any(|holder| *holder == Holder::Unfit { full: false })
     }
+}
+
+/// Whether `some` of the `places` can hold the minimum of copies, and as many on voters as all of them could.
+fn are_enough(some: &[Place], places: &[Place], copies: Copies) -> bool {
+    some.len() >= copies.min && copies.voters_missing(some.iter()) == copies.voters_missing(places.iter())
 }
 
 #[cfg(test)]
@@ -313,6 +331,20 @@ mod tests {
             chunk.answered(*node, Some(Ticket(7)), &Err(BlockRefusal::Full), NOW);
         }
         assert_eq!(chunk.next(&places, THREE, NOW), Next::Full, "one alone is not enough");
+    }
+
+    #[test]
+    fn freeing_space_does_not_help_where_disks_fail() {
+        let failed = || BlockRefusal::Failed("the disk did not answer".to_owned());
+        for (refusals, helps) in [([failed(), BlockRefusal::Full], true), ([failed(), failed()], false)] {
+            let (mut chunk, places) = (chunk(), servers(3));
+            for (node, refusal) in ask(&mut chunk, &places).into_iter().zip(refusals) {
+                chunk.answered(node, Some(Ticket(7)), &Err(refusal), NOW);
+            }
+
+            assert_eq!(chunk.next(&places, THREE, NOW), Next::Full);
+            assert_eq!(chunk.lacks_only_space(&places, THREE), helps);
+        }
     }
 
     #[test]

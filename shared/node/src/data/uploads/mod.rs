@@ -316,7 +316,7 @@ impl Uploads {
         let Some(upload) = self.uploads.get_mut(&upload_id) else { return };
         let Some(chunk) = upload.under_way.get_mut(&position) else { return };
         let (keepers, copies) = placement::keepers(context);
-        let next = chunk.next(&keepers, copies, context.now);
+        let mut next = chunk.next(&keepers, copies, context.now);
         let may_wait = matches!(next, Next::Full) && chunk.may_wait_for_space(context.now);
 
         // Results can be counted again, so they go first.
@@ -328,7 +328,13 @@ impl Uploads {
         {
             let stored = bytes_of(&upload.stored);
             if eviction::is_worthwhile(context, details, self.abandoned, stored, chunk.bytes.len()) {
-                self.evicting_until = eviction::make_way(context, stored + self.waiting_bytes as u64);
+                // Only a member's refusal tells a full store from a failing one.
+                let unasked = chunk.unasked_without_space(&keepers);
+                if !unasked.is_empty() {
+                    next = Next::Put(unasked);
+                } else if chunk.lacks_only_space(&keepers, copies) {
+                    self.evicting_until = eviction::make_way(context, stored + self.waiting_bytes as u64);
+                }
             }
         }
 

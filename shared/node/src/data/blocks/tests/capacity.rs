@@ -10,13 +10,13 @@ fn bounded(bytes_max: u64) -> Story {
     Story { blocks: Blocks::new(BTreeMap::new(), bytes_max, desk.env.now), desk }
 }
 
-/// A peer puts a block of this size. Returns whether it is refused for lack of space.
+/// A peer puts a block of this size. Returns whether it is refused without a try.
 fn is_refused(story: &mut Story, bytes: usize) -> bool {
     let block = vec![bytes as u8; bytes];
     story.receive(1, put(Ticket(9), Hash::of(&block)), &block);
     match story.answered().as_slice() {
         [] => false,
-        [BlockMessage::Refused { refusal: BlockRefusal::Full, .. }] => true,
+        [BlockMessage::Refused { refusal: BlockRefusal::Full | BlockRefusal::Failed(_), .. }] => true,
         other => panic!("{other:?}"),
     }
 }
