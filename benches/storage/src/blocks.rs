@@ -5,7 +5,7 @@ use anyhow::ensure;
 use base::ids::Hash;
 use node::BlockName;
 use redb::backends::FileBackend;
-use redb::{Database, ReadableDatabase as _, StorageBackend, TableDefinition};
+use redb::{Database, ReadableDatabase as _, ReadableTable as _, StorageBackend, TableDefinition};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write as _;

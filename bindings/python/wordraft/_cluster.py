@@ -95,7 +95,9 @@ class Cluster(_questions.Stored):
         selected._selection = selection
         return selected
 
-    def add(self, source: Source, *, replace: bool = False, keep_both: bool = False, **options: Unpack[Options]) -> Table:
+    def add(
+        self, source: Source, *, replace: bool = False, keep_both: bool = False, **options: Unpack[Options]
+    ) -> Table:
         """Stores texts, and lists them.
 
         Texts with the same name and content count once, so running a cell again changes no figure. `documents` lists
@@ -122,7 +124,7 @@ class Cluster(_questions.Stored):
         self._connection.fetch("PATCH", "versions", body, {"content-type": "application/json"})
 
     def remove(self, document: str, *, keep_results: bool = False) -> None:
-        """Deletes the text with this id, its earlier versions, and the results of its counts unless `keep_results` is set."""
+        """Deletes the text with this id, its earlier versions and, without `keep_results`, its counts' results."""
         query = "?keep_results=true" if keep_results else ""
         self._connection.fetch("DELETE", f"documents/{quote(document, safe='')}{query}")
 
