@@ -92,13 +92,18 @@ pub(crate) fn keepers(context: &Context<'_>) -> (Vec<Place>, Copies) {
     (places, copies)
 }
 
+/// The copies needed on so many voters: one more than the largest minority. Both of two need one, since the cluster is
+/// recovered from either. That costs no availability, because it commits nothing without both.
+pub(crate) fn copies_on(voters: usize) -> usize {
+    if voters == 2 { 2 } else { voters.div_ceil(2) }
+}
+
 /// `keeps`: whether a copy on this node counts.
 fn copies(context: &Context<'_>, keeps: bool) -> Copies {
     let Membership { voters, outgoing, .. } = context.membership;
     let wanted = context.config.copies.max(1);
     let majority = voters.len() / 2 + 1;
-    // One more than the largest minority.
-    let on_voters = [voters, outgoing].map(|half| half.len().div_ceil(2));
+    let on_voters = [voters, outgoing].map(|half| copies_on(half.len()));
     // The loss of a learner costs no majority, so it must not cost the only copy either.
     let min = if keeps && !context.membership.is_voter(context.me) { majority.max(2) } else { majority };
     Copies { min: wanted.min(min), wanted: on_voters.into_iter().fold(wanted, usize::max), on_voters }

@@ -5,6 +5,7 @@
 use super::{Upload, Uploads};
 use crate::context::Context;
 use crate::contract::{RequestId, Ticket};
+use crate::data::blocks::placement;
 use crate::data::blocks::replication::Replication;
 use crate::errors;
 use crate::state_machine::Origin;
@@ -52,7 +53,7 @@ impl Upload {
         let is_thin = |holders: &[NodeId]| {
             let lacks = |voters: &BTreeSet<NodeId>| {
                 holders.iter().filter(|holder| voters.contains(holder) && context.is_online(**holder)).count()
-                    < voters.len().div_ceil(2)
+                    < placement::copies_on(voters.len())
             };
             lacks(&context.membership.voters) || lacks(&context.membership.outgoing)
         };
