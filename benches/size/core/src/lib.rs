@@ -95,7 +95,7 @@ pub extern "C" fn change(now: u64) -> bool {
 }
 
 #[unsafe(no_mangle)]
-pub extern "C" fn read(now: u64, token: u64) {
+pub extern "C" fn read_index(now: u64, token: u64) {
     with(|raft| raft.read(Time::from_micros(now), ReadToken(token)));
 }
 

@@ -77,7 +77,7 @@ pub extern "C" fn change() -> bool {
 }
 
 #[unsafe(no_mangle)]
-pub extern "C" fn read() {
+pub extern "C" fn read_index() {
     with(|node| node.read_index(BUFFER.take()));
 }
 
