@@ -27,7 +27,7 @@ use api::client::Upload;
 use api::{FolderView, ProjectChange, Replace};
 use base::ids::Hash;
 use cache::{Cache, Paths};
-use catalogue::project::{Difference, Listing};
+use catalogue::project::Listing;
 use catalogue::reserved::FOLDER;
 use catalogue::{File, Move, Reading};
 use futures_util::{StreamExt as _, stream};
@@ -76,6 +76,7 @@ pub struct Project {
 pub struct Changes {
     added: usize,
     updated: usize,
+    /// These are also among the added and the removed.
     renamed: usize,
     removed: usize,
     /// In texts.
@@ -229,6 +230,7 @@ impl Project {
     }
 
     pub fn report(&self, Changes { added, updated, renamed, removed, trashed }: &Changes) {
+        let (added, removed) = (added - renamed, removed - renamed);
         print_message!("Files: {added} added, {updated} updated, {renamed} renamed, {removed} removed.");
         if *trashed > 0 {
             let texts = counted(*trashed as u64, "text");
@@ -295,11 +297,10 @@ impl Project {
             );
         }
 
-        let mut changes = Changes {
-            renamed: difference.moved.len(),
-            removed: difference.missing.len(),
-            ..Changes::default()
-        };
+        let is_vacated = |path: &String| !known[path].is_missing && !listing.files.contains_key(path);
+        let renamed: BTreeSet<&String> =
+            difference.moved.iter().filter(|file| is_vacated(&file.from)).map(|file| &file.to).collect();
+        let mut changes = Changes { removed: difference.missing.len() + renamed.len(), ..Changes::default() };
         for edit in difference.edits() {
             changes.trashed += room::change(&self.client, room::request_for(edit)).await?;
         }
@@ -308,23 +309,21 @@ impl Project {
         changes.added += difference.returned.iter().filter(|path| !is_unread(path)).count();
         let counted: BTreeSet<&String> =
             known.iter().filter(|(_, file)| !file.is_missing).map(|(path, _)| path).collect();
-        self.upload(&difference, &counted, &mut changes).await?;
+        self.upload(&difference.unread, &counted, &renamed, &mut changes).await?;
         Ok(changes)
     }
 
-    /// A file that fails holds back no other. `counted` are the paths that had texts before.
+    /// A file that fails holds back no other. `counted` are the paths that had texts before, and `renamed` the new paths
+    /// of files that have left theirs.
     async fn upload(
         &mut self,
-        difference: &Difference,
+        files: &[Reading],
         counted: &BTreeSet<&String>,
+        renamed: &BTreeSet<&String>,
         changes: &mut Changes,
     ) -> Result<(), Failure> {
-        let renamed: BTreeSet<&String> = difference.moved.iter().map(|file| &file.to).collect();
-        let mut files: Vec<(&Reading, Input)> = difference
-            .unread
-            .iter()
-            .filter_map(|file| Some((file, self.scanner.input(&file.path)?)))
-            .collect();
+        let mut files: Vec<(&Reading, Input)> =
+            files.iter().filter_map(|file| Some((file, self.scanner.input(&file.path)?))).collect();
         files.retain(|(file, _)| !self.cache.stamps.is_refused(&file.path, file.options));
         if files.is_empty() {
             return Ok(());
@@ -351,13 +350,11 @@ impl Project {
             let has_changed = self.scanner.has_changed(&file.path);
             match outcome {
                 Ok(Sent::Added(mut added)) => {
-                    if !renamed.contains(&file.path) {
-                        let tally = if counted.contains(&file.path) {
-                            &mut changes.updated
-                        } else {
-                            &mut changes.added
-                        };
-                        *tally += 1;
+                    if counted.contains(&file.path) {
+                        changes.updated += 1;
+                    } else {
+                        changes.added += 1;
+                        changes.renamed += usize::from(renamed.contains(&file.path));
                     }
                     changes.trashed += added.trashed;
                     refused.append(&mut added.refused);
