@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "fce18bcbd95315f8d6829371219ce9d0249cd0eec8cd2fa7e884a6324eb13a0b";
+pub const CORE_DIGEST: &str = "3f62e1a403ea18ab9b2d8b728a6dc9774930a2107b5361e60a5aba5b0e51c7d9";
