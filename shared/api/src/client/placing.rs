@@ -34,8 +34,10 @@ impl<T: Transport> Client<T> {
 impl Details {
     fn parameters(&self) -> Vec<(&'static str, String)> {
         let json = |fields: &TextFields| serde_json::to_string(fields).expect("it has only strings");
-        let mut parameters =
-            vec![("path_fields", json(&self.path_fields)), ("keep_both", self.keep_both.to_string())];
+        let mut parameters = vec![("path_fields", json(&self.path_fields))];
+        if self.keep_both {
+            parameters.push(("keep_both", true.to_string()));
+        }
         if !self.fields.is_empty() {
             parameters.push(("fields", json(&self.fields)));
         }
