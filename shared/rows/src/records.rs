@@ -12,7 +12,7 @@ pub type Values = BTreeMap<String, String>;
 /// What a room's download says of a table, besides its name and its rows.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct DownloadedTable {
-    /// Its id in the room that was downloaded.
+    /// The table's id in the room that was downloaded.
     pub id: DocumentId,
     /// See [`TableRecord::label`].
     pub label: String,

@@ -46,7 +46,7 @@ pub struct NewTable {
 /// Where a table of a room's download comes from.
 #[derive(Clone, Debug)]
 pub struct FromDownload {
-    /// Its id in the room that was downloaded.
+    /// The table's id in the room that was downloaded.
     pub original: DocumentId,
     /// The tables that stand for the download's earlier ones. Tables that arrive together are no versions of each other.
     pub arrived: Vec<DocumentId>,

@@ -27,9 +27,9 @@ const RESERVED: &str = "[wordraft]";
 /// What the index says of a table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TableEntry {
-    /// Its id in the room.
+    /// The table's id in the room.
     pub id: DocumentId,
-    /// Its file, sheet and column.
+    /// The table's file, sheet and column.
     pub label: String,
     /// The headers of the columns that have become its texts.
     pub text_columns: Vec<String>,
