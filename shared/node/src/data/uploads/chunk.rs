@@ -150,7 +150,7 @@ impl Chunk {
         let is_sound = |place: &Place| match self.holders.get(&place.node) {
             Some(Holder::Unfit { full }) => *full,
             Some(Holder::Durable | Holder::Asked { .. }) => true,
-            _ => !place.is_full,
+            Some(Holder::Busy { .. } | Holder::Late) | None => !place.is_full,
         };
         let sound: Vec<Place> = places.iter().copied().filter(is_sound).collect();
         are_enough(&sound, places, copies)

@@ -10,13 +10,18 @@ fn bounded(bytes_max: u64) -> Story {
     Story { blocks: Blocks::new(BTreeMap::new(), bytes_max, desk.env.now), desk }
 }
 
-/// A peer puts a block of this size. Returns whether it is refused without a try.
+/// A peer puts a block of this size. Returns whether it is refused for lack of space.
 fn is_refused(story: &mut Story, bytes: usize) -> bool {
+    refusal(story, bytes).inspect(|refusal| assert_eq!(*refusal, BlockRefusal::Full)).is_some()
+}
+
+/// A peer puts a block of this size. Returns why it is refused without a try.
+fn refusal(story: &mut Story, bytes: usize) -> Option<BlockRefusal> {
     let block = vec![bytes as u8; bytes];
     story.receive(1, put(Ticket(9), Hash::of(&block)), &block);
     match story.answered().as_slice() {
-        [] => false,
-        [BlockMessage::Refused { refusal: BlockRefusal::Full | BlockRefusal::Failed(_), .. }] => true,
+        [] => None,
+        [BlockMessage::Refused { refusal, .. }] => Some(refusal.clone()),
         other => panic!("{other:?}"),
     }
 }
@@ -142,7 +147,12 @@ fn a_full_disk_is_left_alone_for_longer_each_time_until_it_takes_something() {
         story.store(Err(error));
         assert_eq!(story.answered().len(), 1);
         assert_eq!(story.status().room, Some(0));
-        assert!(story.status().is_full() && is_refused(&mut story, bytes), "and left alone");
+        assert!(story.status().is_full());
+        let expected = match bytes % 2 {
+            0 => BlockRefusal::Full,
+            _ => BlockRefusal::Failed("a recent write has failed".into()),
+        };
+        assert_eq!(refusal(&mut story, bytes), Some(expected), "and left alone");
         let until = story.blocks.capacity.deadline().expect("a next try");
         waits.push(until.since(story.desk.env.now).as_micros() / 1_000_000);
         story.desk.env.now = until;
