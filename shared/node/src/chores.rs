@@ -36,8 +36,15 @@ pub(crate) struct Erasure {
     /// When to compact the log, which has the names and fields of deleted texts, and the top words of deleted results.
     pub log_due: Option<Time>,
     not_before: Time,
-    /// The end of the log when the pending [`READ_BARRIER`] began.
-    barrier: Option<Index>,
+    barrier: Option<Barrier>,
+}
+
+/// A pending [`READ_BARRIER`].
+#[derive(Clone, Copy, Debug)]
+struct Barrier {
+    /// The end of the log when it began. The read does not wait for these entries, which may yet be committed.
+    appended: Index,
+    is_read: bool,
 }
 
 impl Erasure {
@@ -93,16 +100,26 @@ impl Node {
             self.erasure.not_before = self.env.now + ERASURE_INTERVAL;
         }
 
+        let last = self.consensus.status().last.index;
+        let has_passed =
+            |barrier: &mut Barrier| barrier.is_read && self.env.applied >= barrier.appended.min(last);
+        if self.erasure.barrier.take_if(has_passed).is_some() {
+            self.data.leftovers().barrier_ended(Some(self.env.machine.state()));
+        }
+
         if self.erasure.barrier.is_none() && self.data.leftovers().wants_barrier() {
-            self.erasure.barrier = Some(self.consensus.status().last.index);
+            self.erasure.barrier = Some(Barrier { appended: last, is_read: false });
             self.proposals.read(&mut self.env.acting(), READ_BARRIER, Query::Job(JobId::from_bytes([0; 10])));
         }
     }
 
-    pub(crate) fn barrier_ended(&mut self, has_passed: bool) {
-        // The read does not wait for entries that were appended, and may yet be committed.
-        let appended = self.erasure.barrier.take().min(Some(self.consensus.status().last.index));
-        let is_current = has_passed && Some(self.env.applied) >= appended;
-        self.data.leftovers().barrier_ended(is_current.then_some(self.env.machine.state()));
+    /// A read that has succeeded is not repeated while the log is applied: each one costs a round of heartbeats.
+    pub(crate) fn barrier_read(&mut self, has_succeeded: bool) {
+        if has_succeeded {
+            self.erasure.barrier = self.erasure.barrier.map(|barrier| Barrier { is_read: true, ..barrier });
+        } else {
+            self.erasure.barrier = None;
+            self.data.leftovers().barrier_ended(None);
+        }
     }
 }

@@ -72,7 +72,7 @@ impl Node {
         );
         for operation in finished {
             match operation {
-                Finished::Read { request: READ_BARRIER, result, .. } => self.barrier_ended(result.is_ok()),
+                Finished::Read { request: READ_BARRIER, result, .. } => self.barrier_read(result.is_ok()),
                 operation if self.edits.is_waiting_for(&operation) => {
                     let ended = self.edits.finished(&mut self.env.acting(), &mut self.proposals, operation);
                     self.edit_ended(ended, ready);

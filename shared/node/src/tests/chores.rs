@@ -1,11 +1,12 @@
 //! Nodes erase and scrub even if they run for less than a minute at a time.
 
+use super::keys::put;
 use super::stories::{result, submit, text_of_words, upload, with_servers};
 use super::texts::{finish, holders, open, stored};
 use crate::api::{ErrorCode, Reply, Request};
-use crate::state_machine::Retention;
+use crate::state_machine::{Condition, Retention};
 use crate::testing::Cluster;
-use base::ids::{Hash, NodeId};
+use base::ids::{Hash, Kind, NodeId};
 use base::time::Duration;
 use words::Mode;
 
@@ -60,6 +61,28 @@ fn a_restart_keeps_the_chunks_of_a_running_upload_and_frees_those_of_an_ended_on
     assert_eq!(holders(&cluster, Hash::of(b"ended")), [nodes[0]]);
     assert_eq!(holders(&cluster, Hash::of(b"running")).len(), 3);
     assert_eq!(finish(&mut cluster, nodes[0], running).bytes, 7);
+}
+
+#[test]
+fn leftovers_wait_quietly_for_an_entry_that_the_only_voter_cannot_write() {
+    let (mut cluster, nodes) = with_servers(805, 1);
+    cluster.start(Kind::Tab);
+    let ended = open(&mut cluster, nodes[0]);
+    stored(&mut cluster, nodes[0], ended, 0, b"ended");
+    restart_after(&mut cluster, &nodes, Duration::ZERO);
+    cluster.run_for(Duration::from_secs(2));
+
+    cluster.hang_disk(nodes[0]);
+    cluster.request(nodes[0], put("key", "value", Condition::Any));
+    let before = cluster.forwarded_bytes();
+    cluster.run_for(VISIT);
+    let forwarded = cluster.forwarded_bytes() - before;
+    assert!(forwarded < 100_000, "{forwarded} bytes");
+    assert!(holders(&cluster, Hash::of(b"ended")).contains(&nodes[0]));
+
+    cluster.heal_disk(nodes[0]);
+    cluster.run_for(VISIT);
+    assert!(!holders(&cluster, Hash::of(b"ended")).contains(&nodes[0]));
 }
 
 #[test]
