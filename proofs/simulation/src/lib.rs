@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "3f62e1a403ea18ab9b2d8b728a6dc9774930a2107b5361e60a5aba5b0e51c7d9";
+pub const CORE_DIGEST: &str = "e14cefb0464f4b72835a94b4641f12dc8991ad5220b42a5d1dfa31b5cc557f34";

@@ -10,6 +10,9 @@ use words::CountReport;
 
 type TextFields = BTreeMap<String, String>;
 
+/// In a selection, this name stands for the label of the table from which a text or a row was read.
+pub const TABLE_CONDITION: &str = "[wordraft] table";
+
 /// A stored text. Times are in microseconds since the Unix epoch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]

@@ -1,15 +1,17 @@
 //! One atomic change: what it expects of the state, and its steps. Commits are in the log, so the meaning of a step never changes.
 
+use crate::fields::{is_same_name, named};
+use crate::migrate::{Comparison, is_own_field};
 use crate::records::{File, Folder, Place, Reading, Round, Why};
-use crate::reserved::is_own_field;
 use crate::texts::digest;
-use crate::{Catalogue, Fields, IndexKey, Texts, TextsMut};
+use crate::{Catalogue, Fields, IndexKey, Origin, TableOrigin, Texts, TextsMut, Values};
 use base::collections::set_of;
-use base::ids::DocumentId;
+use base::ids::{DocumentId, Hash};
 use base::time::Time;
 use bytes::Bytes;
+use rows::CopiedRows;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Commit {
@@ -30,12 +32,13 @@ pub(crate) enum Lookup {
     File(String),
     Round(u32),
     Folder,
+    Withdrawn(Hash),
 }
 
 /// Add new steps at the end.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Step {
-    /// Replaces all of a text's own fields.
+    /// Replaces all of a text's fields. An empty value is one that a person has cleared.
     Describe {
         text: DocumentId,
         fields: Fields,
@@ -88,6 +91,20 @@ pub enum Step {
         text: DocumentId,
         labels: Bytes,
     },
+    /// The text was read from the table with this label.
+    FromTable {
+        text: DocumentId,
+        label: String,
+        is_uncompared: bool,
+    },
+    /// Says which rows of a table are copies, in place of what was known.
+    CopiedRows {
+        table: DocumentId,
+        rows: Vec<CopiedRows>,
+    },
+    /// A stored table takes the place of these texts, which go to the trash.
+    TrashRows(Vec<DocumentId>),
+    Compared(Vec<(DocumentId, Comparison)>),
 }
 
 impl Step {
@@ -103,8 +120,12 @@ impl Step {
             | Step::Recover(text)
             | Step::Erase(text)
             | Step::Label { text, .. }
+            | Step::FromTable { text, .. }
+            | Step::CopiedRows { table: text, .. }
             | Step::PartRead { text, .. } => vec![*text],
+            Step::TrashRows(texts) => texts.clone(),
             Step::KeepTrashFor { .. }
+            | Step::Compared(_)
             | Step::Round(_)
             | Step::Follow(_)
             | Step::FileRead(_)
@@ -128,6 +149,8 @@ impl Step {
                 | Step::Supersede { .. }
                 | Step::Separate(_)
                 | Step::Label { .. }
+                | Step::FromTable { .. }
+                | Step::CopiedRows { .. }
                 | Step::Place { place: Place::File(_), .. }
         )
     }
@@ -137,11 +160,12 @@ impl Catalogue {
     pub(crate) fn look_up(&self, lookup: &Lookup, texts: &dyn Texts) -> u64 {
         match lookup {
             Lookup::Text(id) => digest(&(texts.text(*id), self.entries.get(id), self.source_of(*id))),
-            Lookup::Indexed(key) => digest(&texts.indexed(*key)),
+            Lookup::Indexed(key) => digest(&texts.indexed(*key, usize::MAX)),
             Lookup::Place(place) => digest(&self.sources_at(place)),
             Lookup::File(path) => digest(&self.files.get(path)),
             Lookup::Round(number) => digest(&self.rounds.get(number)),
             Lookup::Folder => digest(&self.settings.folder),
+            Lookup::Withdrawn(text) => digest(&self.withdrawn.get(text)),
         }
     }
 
@@ -161,6 +185,7 @@ impl Catalogue {
         let mut sources = Vec::new();
         match step {
             Step::Trash { text, .. } => return vec![*text],
+            Step::TrashRows(texts) => return texts.clone(),
             Step::FileMissing(path) => sources = self.sources_in_file(path),
             Step::FileRead(reading) => {
                 let mark = Some(reading.mark());
@@ -181,8 +206,8 @@ impl Catalogue {
     pub fn apply(&mut self, commit: Commit, at: Time, texts: &mut dyn TextsMut) {
         let mut touched = BTreeSet::new();
         for step in commit.steps {
-            // A version that is separated leaves these behind.
-            for text in step.texts() {
+            // A version that is separated leaves these behind. Thousands of single rows can share one source.
+            for text in step.texts().into_iter().filter(|_| !matches!(step, Step::TrashRows(_))) {
                 touched.extend(self.versions_of(text));
             }
 
@@ -194,7 +219,7 @@ impl Catalogue {
 
         let sources = set_of(touched.iter().filter_map(|text| Some(self.entries.get(text)?.source)));
         for source in sources {
-            self.derive_fields(source, texts);
+            self.source_changed(source, texts);
         }
     }
 
@@ -247,6 +272,15 @@ impl Catalogue {
                 self.entry_mut(text).labels = Some(labels);
                 self.transcripts.insert(text);
             }
+            Step::FromTable { text, label, is_uncompared } => self.relate(text, texts, &|relations| {
+                relations.table = Some(TableOrigin { label: label.clone(), ..TableOrigin::default() });
+                relations.is_uncompared = is_uncompared;
+            }),
+            Step::CopiedRows { table, rows } => {
+                self.relate(table, texts, &|relations| relations.copied_rows.clone_from(&rows));
+            }
+            Step::TrashRows(_) => trash(self, Why::LeftFile),
+            Step::Compared(found) => self.record_comparisons(&found, texts),
         }
         trashed
     }
@@ -259,9 +293,43 @@ impl Catalogue {
 
         for (name, field) in fields.into_iter().filter(|(name, _)| is_own_field(name)) {
             origins.insert(name.clone(), field.origin);
-            values.insert(name, field.value);
+            if !field.is_cleared() {
+                values.insert(name, field.value);
+            }
         }
         texts.set_values(text, values);
+    }
+
+    /// Follows a command by which a person has set these fields. The texts had the `former` values.
+    pub fn fields_were_set(
+        &mut self,
+        changed: &BTreeMap<DocumentId, Values>,
+        former: &BTreeMap<DocumentId, Values>,
+        texts: &mut dyn TextsMut,
+    ) {
+        if !self.has_identities() {
+            return self.reserved_fields_were_set(changed, former, texts);
+        }
+
+        for (id, changes) in changed {
+            let origins = &mut self.entry_mut(*id).origins;
+            for (name, value) in changes {
+                let before = former.get(id).and_then(|values| named(values, name));
+                let origin = match (named(origins, name), before) {
+                    (Some(Origin::Corrected(read)), _) => Origin::Corrected(*read),
+                    (Some(Origin::Read), Some(read)) => Origin::Corrected(digest(read)),
+                    (None | Some(Origin::Unknown), Some(read)) if value.is_empty() => {
+                        Origin::Corrected(digest(read))
+                    }
+                    _ => Origin::Typed,
+                };
+
+                origins.retain(|known, _| !is_same_name(known, name));
+                if !value.is_empty() || origin != Origin::Typed {
+                    origins.insert(name.clone(), origin);
+                }
+            }
+        }
     }
 
     fn read_part(&mut self, text: DocumentId, part: String, reading: Reading) {

@@ -1,10 +1,12 @@
 //! What clients ask for, and what they are told.
 
 use crate::identity::{Doubt, InDoubt, Intent};
+use crate::migrate::Comparison;
 use crate::records::{Folder, Pupil, Reading, Round, RoundKey, RoundState};
 use crate::{Fields, ROUNDS_MAX, TableVersion, Text};
 use base::ids::{DocumentId, Hash, NodeId};
 use bytes::Bytes;
+use rows::CopiedRows;
 use serde::{Deserialize, Serialize};
 
 /// Which texts a client may change.
@@ -41,11 +43,36 @@ pub struct Upload {
     pub bytes: Option<u64>,
     /// See [`Entry::labels`](crate::Entry::labels).
     pub labels: Option<Bytes>,
+    /// The label of the table from which it was read.
+    pub table: Option<String>,
+    /// If it is a table: all its rows that are copies.
+    pub copied_rows: Vec<CopiedRows>,
+    /// If it is a table: the texts that go to the trash, because they were its rows.
+    pub former_rows: Vec<DocumentId>,
 }
 
 impl Upload {
     pub fn new(placement: Placement, fields: Fields) -> Upload {
-        Upload { placement, fields, container: Container::None, bytes: None, labels: None }
+        Upload {
+            placement,
+            fields,
+            container: Container::None,
+            bytes: None,
+            labels: None,
+            table: None,
+            copied_rows: Vec::new(),
+            former_rows: Vec::new(),
+        }
+    }
+
+    /// Lets a text of a room's download count as it did there. Equal short texts are copies unless each has a file of its own.
+    pub fn restore_source(&mut self, name: &str, namesakes: usize, may_be_copy: bool) {
+        let Placement::File { file, intent } = &mut self.placement else { return };
+        if may_be_copy {
+            *file = None;
+        } else if *intent == Intent::Add(InDoubt::KeepBoth) {
+            *file = Some(file_in_download(name, namesakes));
+        }
     }
 
     /// Lets a text of a room's download be a hand-in again. Only managers add rounds, and a project's texts stay with their files.
@@ -144,13 +171,14 @@ pub enum Edit {
     MoveFiles(Vec<Move>),
     MissFiles(Vec<String>),
     ReturnFiles(Vec<String>),
-    /// Stored texts, such as the rows of a table, belong to a file of the project.
+    /// Stored texts belong to a file of the project.
     Adopt {
         reading: Reading,
         texts: Vec<DocumentId>,
     },
     /// All texts of the file have been uploaded or adopted.
     FinishFile(Reading),
+    RecordComparisons(Vec<(DocumentId, Comparison)>),
 }
 
 /// A file of the project has a new path.
@@ -181,6 +209,8 @@ pub struct Report {
     pub erased: Vec<DocumentId>,
     /// The round that was opened or changed.
     pub round: Option<Round>,
+    /// Whether the upload stays out of its project, because a person has deleted that text.
+    pub is_withdrawn: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -17,6 +17,11 @@ pub struct Field {
 }
 
 impl Field {
+    /// Whether a person has removed a value that was read.
+    pub fn is_cleared(&self) -> bool {
+        self.value.is_empty() && matches!(self.origin, Origin::Corrected(_))
+    }
+
     /// Whether it has this value, or had it before a person's correction.
     pub(crate) fn is_or_was(&self, value: &str) -> bool {
         self.value == value || self.origin == Origin::Corrected(digest(&value))
@@ -31,7 +36,7 @@ pub enum Origin {
     Typed,
     /// An earlier release has stored it, or it comes from a room's download.
     Unknown,
-    /// A person has set it in place of a read value with this digest. It holds until another value is read.
+    /// A person has set or cleared it in place of a read value with this digest. That holds until another value is read.
     Corrected(u64),
 }
 
@@ -86,8 +91,12 @@ impl Inherited {
     pub fn nothing(own: &Fields, earlier: &Fields) -> Inherited {
         let mut fields = own.clone();
         fields.retain(|_, field| !field.value.is_empty());
-        let left_behind = earlier.keys().filter(|name| named(own, name).is_none()).cloned().collect();
-        Inherited { fields, guessed: Vec::new(), left_behind }
+        let lost = earlier.iter().filter(|(name, field)| !field.is_cleared() && named(own, name).is_none());
+        Inherited { fields, guessed: Vec::new(), left_behind: lost.map(|(name, _)| name.clone()).collect() }
+    }
+
+    fn values(&self) -> usize {
+        self.fields.values().filter(|field| !field.value.is_empty()).count()
     }
 }
 
@@ -113,7 +122,7 @@ impl Inheritance {
                 }
             } else if field.origin == Origin::Read && !self.keeps_read {
                 continue;
-            } else if heir.fields.len() >= FIELDS_MAX {
+            } else if !field.value.is_empty() && heir.values() >= FIELDS_MAX {
                 heir.left_behind.push(name.clone());
             } else {
                 if field.origin == Origin::Unknown {
@@ -123,7 +132,7 @@ impl Inheritance {
             }
         }
 
-        heir.fields.retain(|_, field| !field.value.is_empty());
+        heir.fields.retain(|_, field| !field.value.is_empty() || field.is_cleared());
         heir
     }
 }

@@ -1,4 +1,4 @@
-//! What a room's texts are: their sources and versions, the origins of their fields, rounds of hand-ins, and the trash.
+//! What a room's texts are: their sources, versions and copies, the origins of their fields, rounds of hand-ins, and the trash.
 //! See `docs/decisions/0017-sources-and-versions.md`.
 //!
 //! A change takes three steps:
@@ -9,9 +9,12 @@
 //!
 //! The planner, with the rules of [`identity`], may change with any release, whereas applying a commit is part of the log's format.
 //!
+//! Readers get the result as the [`Identity`] of each text.
+//!
 //! The crate knows nothing of blocks, jobs or Raft. The state machine keeps the texts themselves, and lends them as [`Texts`].
 
 mod commit;
+mod copies;
 mod edit;
 mod fields;
 pub mod identity;
@@ -20,13 +23,14 @@ mod plan;
 pub mod project;
 mod query;
 mod records;
-pub mod reserved;
+mod relations;
 mod state;
 mod table;
 mod tables;
 #[cfg(test)]
 mod tests;
 mod texts;
+mod withdrawal;
 
 pub use commit::{Commit, Step};
 pub use edit::{
@@ -39,10 +43,19 @@ pub use query::{Answer, HandIn, Query, TrashPage, TrashedText};
 pub use records::{
     Entry, File, Folder, Place, Pupil, Reading, Round, RoundKey, RoundState, Source, SourceId, Why,
 };
+pub use relations::{CopySet, HandedIn, Identity, Relations, TableOrigin};
 pub use state::{Catalogue, Settings};
 pub use table::Table;
 pub use tables::{Home, StoredTable, TableVersion};
 pub use texts::{IndexKey, Person, Text, Texts, TextsMut};
+
+/// The field that has the name of a hand-in's round.
+pub const ROUND: &str = "round";
+/// The field that tells the essays of one name apart.
+pub const AUTHOR: &str = "author";
+
+/// The name under which a project adds its texts.
+pub const FOLDER: &str = "the project's folder";
 
 /// The fields of one text.
 pub const FIELDS_MAX: usize = 32;

@@ -2,8 +2,7 @@
 
 use crate::fields::named;
 use crate::records::{File, Folder, Place, Pupil, Round, Why};
-use crate::reserved::AUTHOR;
-use crate::{BATCH_MAX, Catalogue, Texts};
+use crate::{AUTHOR, BATCH_MAX, Catalogue, Texts};
 use base::ids::DocumentId;
 use base::time::Time;
 use bytes::Bytes;
@@ -32,8 +31,8 @@ pub enum Query {
     TextsOfFile(String),
     /// What was left out of a transcript.
     Labels(DocumentId),
-    /// All other versions of those of these texts that are current, also in the trash.
-    OtherVersions(Vec<DocumentId>),
+    /// The earlier versions of a current text that are not in the trash.
+    EarlierVersions(DocumentId),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -102,13 +101,9 @@ impl Catalogue {
                 }
             }
             Query::Labels(text) => Answer::Labels(self.labels_of(*text).cloned()),
-            Query::OtherVersions(ids) => {
-                let mut versions = Vec::new();
-                for id in ids.iter().filter(|id| self.is_current(**id)) {
-                    let all = self.source_of(*id).map_or(&[][..], |source| &source.versions);
-                    versions.extend(all.iter().filter(|version| *version != id));
-                }
-                Answer::Texts(versions)
+            Query::EarlierVersions(text) => {
+                let mut versions = self.versions_of(*text);
+                Answer::Texts(if versions.pop() == Some(*text) { versions } else { Vec::new() })
             }
             Query::TextsOfFile(path) => {
                 let sources = self.sources_in_file(path).into_iter();

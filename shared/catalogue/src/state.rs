@@ -1,10 +1,11 @@
 //! The catalogue's tables, and the operations that keep them consistent with each other and with the texts.
 
-use crate::migrate::Conversion;
+use crate::migrate::{Conversion, is_own_field};
 use crate::records::{Entry, File, Folder, Place, Pupil, Round, Source, SourceId, Why};
-use crate::reserved;
-use crate::{BATCH_MAX, Field, Fields, Origin, TRASH_DAYS_DEFAULT, Table, Text, Texts, TextsMut};
-use base::ids::{DocumentId, NodeId};
+use crate::{
+    BATCH_MAX, CopySet, Field, Fields, Origin, Relations, TRASH_DAYS_DEFAULT, Table, Text, Texts, TextsMut,
+};
+use base::ids::{DocumentId, Hash, NodeId};
 use base::time::{Duration, Time};
 use bytes::Bytes;
 use rows::RowEdit;
@@ -23,6 +24,9 @@ pub struct Catalogue {
     /// By the ids of their rows.
     pub row_edits: Table<DocumentId, RowEdit>,
     pub(crate) settings: Settings,
+    pub relations: Table<DocumentId, Relations>,
+    /// The digests of the texts and tables that people have deleted from the project.
+    pub withdrawn: Table<Hash, ()>,
     /// The entries that are tables.
     #[serde(skip)]
     pub(crate) tables: BTreeSet<DocumentId>,
@@ -40,6 +44,7 @@ pub struct Catalogue {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Settings {
     pub(crate) conversion: Conversion,
+    /// Sets of copies take their numbers from it too.
     last_source: SourceId,
     pub(crate) trash_days: u16,
     pub(crate) folder: Option<Folder>,
@@ -80,6 +85,7 @@ impl Catalogue {
     pub fn is_unused(&self) -> bool {
         let Settings { trash_days, folder, .. } = &self.settings;
         self.entries.is_empty()
+            && self.withdrawn.is_empty()
             && self.rounds.is_empty()
             && folder.is_none()
             && *trash_days == TRASH_DAYS_DEFAULT
@@ -110,21 +116,42 @@ impl Catalogue {
         self.source_of(text).map_or_else(|| vec![text], |source| self.live_versions(source))
     }
 
+    /// The versions in the trash of a current text. Any other text has none.
+    pub fn trashed_versions(&self, text: DocumentId) -> Vec<DocumentId> {
+        let source = self.source_of(text).filter(|_| self.is_current(text));
+        let versions = source.into_iter().flat_map(|source| &source.versions);
+        versions.copied().filter(|version| self.why_trashed(*version).is_some()).collect()
+    }
+
     pub(crate) fn live_versions(&self, source: &Source) -> Vec<DocumentId> {
         source.versions.iter().copied().filter(|text| self.why_trashed(*text).is_none()).collect()
     }
 
     pub fn is_current(&self, text: DocumentId) -> bool {
-        self.versions_of(text).last() == Some(&text)
+        self.current_version(text) == Some(text)
     }
 
-    /// A text's own fields, without the reserved ones.
+    /// `None` if all versions of the text's source are in the trash.
+    pub(crate) fn current_version(&self, text: DocumentId) -> Option<DocumentId> {
+        let Some(source) = self.source_of(text) else { return Some(text) };
+        source.versions.iter().copied().rfind(|version| self.why_trashed(*version).is_none())
+    }
+
     pub fn fields_of(&self, text: &Text<'_>) -> Fields {
         let origins = self.entries.get(&text.id).map(|entry| &entry.origins);
         let mut fields = Fields::new();
-        for (name, value) in text.values.iter().filter(|(name, _)| reserved::is_own_field(name)) {
+        for (name, value) in text.values.iter().filter(|(name, _)| is_own_field(name)) {
             let origin = origins.and_then(|origins| origins.get(name)).copied().unwrap_or(Origin::Unknown);
             fields.insert(name.clone(), Field { value: value.clone(), origin });
+        }
+        fields
+    }
+
+    /// A text's fields, and with empty values those that a person has cleared.
+    pub(crate) fn fields_to_inherit(&self, text: &Text<'_>) -> Fields {
+        let mut fields = self.fields_of(text);
+        for (name, origin) in self.entries.get(&text.id).into_iter().flat_map(|entry| &entry.origins) {
+            fields.entry(name.clone()).or_insert(Field { value: String::new(), origin: *origin });
         }
         fields
     }
@@ -229,6 +256,11 @@ impl Catalogue {
         self.settings.last_source
     }
 
+    pub(crate) fn new_copy_set(&mut self) -> CopySet {
+        self.settings.last_source.0 += 1;
+        CopySet(self.settings.last_source.0)
+    }
+
     /// Gives a text an entry, unless it has one. Returns its source.
     pub(crate) fn enter(&mut self, text: DocumentId) -> SourceId {
         if let Some(entry) = self.entries.get(&text) {
@@ -310,7 +342,7 @@ impl Catalogue {
         self.sources.remove(&source);
     }
 
-    /// A project brings back what was deleted of a file that still exists.
+    /// Lets a project read the file of this text again.
     pub(crate) fn read_again(&mut self, text: DocumentId) {
         let path = self.place_of(text).path().map(str::to_owned);
         if let Some(file) = path.and_then(|path| self.files.get_mut(&path)) {
@@ -320,10 +352,12 @@ impl Catalogue {
 
     /// Must be called when a text has been deleted or erased. If it was the current version, the previous one counts again.
     pub fn forget(&mut self, text: DocumentId, texts: &mut dyn TextsMut) {
-        if self.is_current(text) || self.why_trashed(text) == Some(Why::FileMissing) {
+        let was_current = self.is_current(text);
+        if self.brings_back_deletions() && was_current || self.why_trashed(text) == Some(Why::FileMissing) {
             self.read_again(text);
         }
 
+        self.relations.remove(&text);
         let Some(Entry { source, trashed, table, .. }) = self.entries.remove(&text) else { return };
         self.transcripts.remove(&text);
         if let Some(table) = table {
@@ -337,12 +371,12 @@ impl Catalogue {
         self.source_mut(source).versions.retain(|version| *version != text);
         if self.sources[&source].versions.is_empty() {
             self.remove_source(source);
-        } else {
-            self.derive_fields(source, texts);
+        } else if was_current || !self.has_identities() {
+            self.source_changed(source, texts);
         }
     }
 
-    /// The caller derives the fields of the other versions afterwards.
+    /// The caller says afterwards that its source has changed.
     pub(crate) fn put_in_trash(&mut self, text: DocumentId, why: Why, at: Time, texts: &mut dyn TextsMut) {
         if self.why_trashed(text).is_none() {
             self.entry_mut(text).trashed = Some((at, why));
@@ -351,7 +385,7 @@ impl Catalogue {
         }
     }
 
-    /// The caller derives the fields of its versions afterwards.
+    /// The caller says afterwards that its source has changed.
     pub(crate) fn take_from_trash(&mut self, text: DocumentId, texts: &mut dyn TextsMut) {
         if let Some((since, _)) = self.entry_mut(text).trashed.take() {
             self.trash.remove(&(since, text));

@@ -39,8 +39,8 @@ pub enum Home {
     File {
         /// The digest of its absolute path, if that is known.
         file: Option<Hash>,
-        /// The tables with which it was compared. If set, its commit fails when another one with its name or its file has appeared.
-        compared: Option<Vec<DocumentId>>,
+        /// The tables with which it was compared. Its commit fails when another one with its name or its file has appeared.
+        compared: Vec<DocumentId>,
     },
     Project {
         reading: Reading,
@@ -79,6 +79,7 @@ impl Catalogue {
         let mut edit = self.row_edits.get(&row).cloned().unwrap_or_default();
         change(&mut edit);
         if edit.is_deleted
+            && self.brings_back_deletions()
             && let Some(table) = self.table_of_row(row)
         {
             self.read_again(table);

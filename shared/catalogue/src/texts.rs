@@ -22,7 +22,6 @@ pub struct Text<'a> {
     pub is_temporary: bool,
     /// Who added it, if the cluster recorded that.
     pub by: Option<Person<'a>>,
-    /// Includes the [reserved](crate::reserved) fields.
     pub values: &'a Values,
 }
 
@@ -62,8 +61,8 @@ pub trait Texts {
     /// It may be in the trash.
     fn text(&self, id: DocumentId) -> Option<Text<'_>>;
 
-    /// The texts outside the trash that have this key.
-    fn indexed(&self, key: IndexKey) -> Vec<DocumentId>;
+    /// Up to `limit` texts outside the trash that have this key, in the order of their ids.
+    fn indexed(&self, key: IndexKey, limit: usize) -> Vec<DocumentId>;
 
     /// Up to `limit` texts outside the trash, in the order of their ids.
     fn ids_after(&self, after: Option<DocumentId>, limit: usize) -> Vec<DocumentId>;
@@ -80,6 +79,9 @@ pub trait TextsMut: Texts {
     fn set_values(&mut self, id: DocumentId, values: Values);
 
     fn rename(&mut self, id: DocumentId, name: &str);
+
+    /// Says that the [identity](crate::Catalogue::identity) of a text may have changed.
+    fn touch(&mut self, id: DocumentId);
 
     /// Makes a text look deleted to everything but the catalogue and the blocks.
     fn hide(&mut self, id: DocumentId);

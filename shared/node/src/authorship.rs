@@ -2,6 +2,7 @@
 
 pub(crate) mod hand_ins;
 
+use crate::identities::Identities;
 use crate::state_machine::{Document, TextFields};
 use base::ids::DocumentId;
 pub use hand_ins::UNTITLED;
@@ -11,13 +12,15 @@ use std::collections::BTreeMap;
 pub fn labels<'a>(
     texts: impl Iterator<Item = &'a Document>,
     fields: &BTreeMap<DocumentId, TextFields>,
+    identities: &Identities,
 ) -> BTreeMap<DocumentId, String> {
     let mut by_name: BTreeMap<&str, Vec<_>> = BTreeMap::new();
-    let class = hand_ins::Class::of(fields.values());
+    let pupil_of = |id: &DocumentId| Some((identities.hand_in(*id)?, author_in(fields.get(id)?)?));
+    let class = hand_ins::Class::of(identities.0.keys().filter_map(pupil_of));
     let mut labels = BTreeMap::new();
     for text in texts {
         let own = fields.get(&text.id);
-        match own.and_then(|own| class.label(&text.name, own)) {
+        match pupil_of(&text.id).and_then(|pupil| class.label(&text.name, pupil)) {
             Some(label) => _ = labels.insert(text.id, label),
             None => by_name.entry(&text.name).or_default().push((text, own.and_then(author_in))),
         }
@@ -36,15 +39,15 @@ pub fn labels<'a>(
 }
 
 /// Members with the same name get a suffix.
-pub(crate) fn has_added(text: &Document, person: &str) -> bool {
+fn has_added(text: &Document, person: &str) -> bool {
     text.by.as_ref().is_some_and(|by| by.name.starts_with(person))
 }
 
 /// The name under which `wordraft open --project` adds the files of its folder.
-pub const FOLDER: &str = catalogue::reserved::FOLDER;
+pub const FOLDER: &str = catalogue::FOLDER;
 
 /// The field that names a text's author.
-pub const AUTHOR: &str = catalogue::reserved::AUTHOR;
+pub const AUTHOR: &str = catalogue::AUTHOR;
 
 /// Field names are case-insensitive.
 pub fn author_in(fields: &TextFields) -> Option<&str> {

@@ -5,6 +5,7 @@ use super::context::Details;
 use super::contract::{Ready, RequestId};
 use super::data::UploadRequest;
 use super::edits::{Ended, Wish};
+use super::observe::diagnosis::awaiting_upgrade;
 use super::proposals::{Change, Query};
 use super::{Node, errors, permissions, requests};
 use crate::compute::server::ServerTask;
@@ -38,6 +39,10 @@ impl Node {
     /// Unless this fails, a component has replied or will reply.
     #[expect(clippy::too_many_lines, reason = "one flat match, so that no request can be forgotten")]
     fn begin(&mut self, id: RequestId, request: Request, ready: &mut Ready) -> Result<(), RequestError> {
+        if let Some(trouble) = awaiting_upgrade(&self.env).filter(|_| request.is_about_texts()) {
+            return Err(errors::awaiting_upgrade(&trouble));
+        }
+
         let (env, proposals) = (&mut self.env.acting(), &mut self.proposals);
         match request {
             Request::For { client, request } => {
@@ -77,8 +82,8 @@ impl Node {
             Request::DeleteDocument { document } => {
                 requests::submit(env, proposals, id, Command::DeleteDocument { id: document })?
             }
-            Request::DeleteDocumentOnly { document } => {
-                requests::submit(env, proposals, id, Command::DeleteDocumentOnly { id: document })?
+            Request::DeleteTexts { ids, keeps_results } => {
+                requests::submit(env, proposals, id, Command::DeleteTexts { ids, keeps_results })?
             }
             Request::SubmitJob { job, documents, options, kind } => {
                 let command = requests::job_command(env, job, documents, options, kind)?;

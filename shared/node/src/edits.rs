@@ -167,7 +167,7 @@ impl Work<'_, '_> {
     fn plan(&mut self) -> Progress {
         let machine = &self.env.machine;
         // The read waits for the conversion.
-        if !machine.is_converted() {
+        if !machine.serves_texts() {
             return self.read();
         }
 
@@ -215,7 +215,9 @@ impl Work<'_, '_> {
     /// What the plan does with the request's upload.
     fn uploaded(&self, report: &Report) -> Option<Uploaded> {
         let Wish::Upload(new, upload) = &self.pending.wish else { return None };
-        if let Placement::Table(version) = &upload.placement {
+        if let Placement::Table(version) = &upload.placement
+            && !report.is_withdrawn
+        {
             return Some(self.table_version(new, version));
         }
 

@@ -142,6 +142,10 @@ pub(super) fn not_converted() -> RequestError {
     )
 }
 
+pub(super) fn awaiting_upgrade(trouble: &Trouble) -> RequestError {
+    failure(ErrorCode::NotReady, trouble.to_string(), trouble.hint())
+}
+
 pub(super) fn not_a_member() -> RequestError {
     failure(
         ErrorCode::NotReady,

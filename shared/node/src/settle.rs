@@ -14,6 +14,7 @@ use super::observe::{lost_entries, timeline};
 use super::proposals::at_leader::Requester;
 use super::proposals::{Finished, is_too_large};
 use crate::state_machine::Change;
+use crate::state_machine::StateMachine;
 use crate::wire::peer::Verdict;
 use base::time::{Duration, Time};
 use raft::{Entry, Index, Snapshot, Status};
@@ -96,7 +97,8 @@ impl Node {
         if status.is_settled() {
             self.env.settled = status.membership.clone();
         }
-        let was_converted = self.env.machine.is_converted();
+        let served = |machine: &StateMachine| [machine.is_converted(), machine.serves_texts()];
+        let served_before = served(&self.env.machine);
         if let Some(snapshot) = committed.install {
             self.install(&snapshot, ready)?;
         }
@@ -113,7 +115,7 @@ impl Node {
         }
         self.env.time_applied();
         self.proposals.applied(self.env.now, self.env.applied);
-        if !was_converted && self.env.machine.is_converted() {
+        if served(&self.env.machine) != served_before {
             self.proposals.converted(self.env.now);
         }
         if !changes.is_empty() {

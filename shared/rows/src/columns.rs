@@ -24,6 +24,8 @@ pub struct Columns {
     pub overridden: Overridden,
     /// The rows that do not count.
     pub retired: BTreeMap<u32, Retired>,
+    /// The first group of a table keeps its [withdrawn rows](crate::Table::withdrawn).
+    pub withdrawn: Vec<Digest>,
 }
 
 /// Identifies a row as it was read, whatever was typed since.
@@ -198,6 +200,7 @@ impl Columns {
             typed: named(&self.typed),
             overridden,
             retired,
+            withdrawn: self.withdrawn.clone(),
         }
     }
 
@@ -237,8 +240,7 @@ impl Columns {
         out.list(&self.lengths);
         out.runs(&self.numbers);
 
-        let digests = self.digests.iter().map(|digest| [digest.text, digest.cells].map(u64::to_le_bytes));
-        out.bytes(digests.collect::<Vec<_>>().as_flattened().as_flattened());
+        write_digests(&mut out, &self.digests);
         self.names.write(&mut out);
         for columns in [&self.cells, &self.typed] {
             out.number(columns.len() as u64);
@@ -251,7 +253,12 @@ impl Columns {
         for how in self.retired.values() {
             how.write(&mut out);
         }
-        self.overridden.write(&mut out);
+
+        // The blocks of release 0.5.0 end here.
+        if self.overridden != Overridden::default() || !self.withdrawn.is_empty() {
+            self.overridden.write(&mut out);
+            write_digests(&mut out, &self.withdrawn);
+        }
         out.0
     }
 
@@ -263,12 +270,7 @@ impl Columns {
         let numbers = reader.runs()?;
         let rows = offsets.len();
 
-        let digests = reader.bytes()?.as_chunks::<8>().0.as_chunks::<2>().0;
-        let digest = |[text, cells]: &[[u8; 8]; 2]| Digest {
-            text: u64::from_le_bytes(*text),
-            cells: u64::from_le_bytes(*cells),
-        };
-        let digests: Vec<Digest> = digests.iter().map(digest).collect();
+        let digests = read_digests(&mut reader)?;
         let is_rising = offsets.is_sorted_by(|one, next| one < next);
         if [lengths.len(), numbers.len(), digests.len()] != [rows; 3] || !is_rising {
             return Err(Malformed);
@@ -283,9 +285,25 @@ impl Columns {
             let row = columns.position_of(offset).ok_or(Malformed)?;
             columns.retired.insert(row as u32, Retired::read(&mut reader)?);
         }
-        columns.overridden = Overridden::read(&mut reader)?;
+        if !reader.0.is_empty() {
+            columns.overridden = Overridden::read(&mut reader)?;
+            columns.withdrawn = read_digests(&mut reader)?;
+        }
         Ok(columns)
     }
+}
+
+fn write_digests(out: &mut Writer, digests: &[Digest]) {
+    let digests = digests.iter().map(|digest| [digest.text, digest.cells].map(u64::to_le_bytes));
+    out.bytes(digests.collect::<Vec<_>>().as_flattened().as_flattened());
+}
+
+fn read_digests(reader: &mut Reader<'_>) -> Result<Vec<Digest>, Malformed> {
+    let digest = |[text, cells]: &[[u8; 8]; 2]| Digest {
+        text: u64::from_le_bytes(*text),
+        cells: u64::from_le_bytes(*cells),
+    };
+    Ok(reader.bytes()?.as_chunks::<8>().0.as_chunks::<2>().0.iter().map(digest).collect())
 }
 
 fn read_named(reader: &mut Reader<'_>, rows: usize) -> Result<Vec<(String, Column)>, Malformed> {

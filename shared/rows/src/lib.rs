@@ -11,6 +11,7 @@
 mod builder;
 mod column;
 mod columns;
+pub mod labels;
 mod likeness;
 mod overridden;
 mod pairing;
@@ -29,7 +30,8 @@ pub use likeness::Likeness;
 pub use overridden::{Original, Overridden};
 pub use pairing::{Leaving, Paired, Pairing, Tally};
 pub use records::{
-    DownloadedTable, GroupRecord, RowEdit, TableRecord, Values, is_in_table, row_id, rows_of, serial_of,
+    CopiedRows, DownloadedTable, GroupRecord, RowEdit, TableRecord, Values, is_in_table, row_id, rows_of,
+    serial_of,
 };
 pub use strings::{Dictionary, Strings};
 pub use table::{Group, Row, Table, numbered_name};

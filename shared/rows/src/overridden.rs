@@ -64,12 +64,7 @@ impl Overridden {
         }
     }
 
-    /// Ends a block. Without originals, nothing is written.
     pub(crate) fn write(&self, out: &mut Writer) {
-        if self.0.is_empty() {
-            return;
-        }
-
         out.number(self.0.len() as u64);
         for (name, originals) in &self.0 {
             out.bytes(name.as_bytes());
@@ -88,10 +83,6 @@ impl Overridden {
 
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Overridden, Malformed> {
         let mut overridden = Overridden::default();
-        if reader.0.is_empty() {
-            return Ok(overridden);
-        }
-
         for _ in 0..reader.length()? {
             let name = reader.text()?.to_owned();
             let mut originals = Vec::new();

@@ -41,6 +41,31 @@ pub struct Pairing {
     lines: Vec<(u32, Option<DocumentId>)>,
     /// The digest of each row of the file.
     digests: Vec<Digest>,
+    /// The old table's withdrawn rows that the file has not had yet, each with its number.
+    withdrawn: Bag,
+    /// The withdrawn rows that the file has had.
+    left_out: Vec<Digest>,
+}
+
+/// Digests, some of which may be equal.
+#[derive(Debug, Default)]
+struct Bag(BTreeMap<Digest, u32>);
+
+impl Bag {
+    fn of(digests: &[Digest]) -> Bag {
+        let mut bag = Bag::default();
+        for digest in digests {
+            *bag.0.entry(*digest).or_default() += 1;
+        }
+        bag
+    }
+
+    /// Returns whether it had the digest.
+    fn take(&mut self, digest: Digest) -> bool {
+        let Some(left @ 1..) = self.0.get_mut(&digest) else { return false };
+        *left -= 1;
+        true
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -67,6 +92,8 @@ pub struct Tally {
     /// Those that the file lacks, and that still count.
     pub kept: Vec<DocumentId>,
     pub trashed: usize,
+    /// The number of the file's rows that stay out, because they were withdrawn.
+    pub left_out: usize,
     /// For each typed field, the number of values that have found no row.
     pub left_behind: BTreeMap<String, usize>,
     /// For each typed field, the number of values whose cells the file has changed.
@@ -78,6 +105,7 @@ impl Tally {
         self.replaced.append(&mut other.replaced);
         self.kept.append(&mut other.kept);
         self.trashed += other.trashed;
+        self.left_out += other.left_out;
         for (own, more) in
             [(&mut self.left_behind, other.left_behind), (&mut self.overwritten, other.overwritten)]
         {
@@ -98,17 +126,28 @@ impl Pairing {
             old.rows().filter(|row| old.retirement(*row) != Some(Retired::Deleted)).collect();
         rows.sort_by_cached_key(|row| (old.digest(*row), old.retirement(*row).is_some(), old.number(*row)));
         let known = |row: &Row| Known { digest: old.digest(*row), id: old.id_of(*row), seen: 0 };
-        Pairing { known: rows.iter().map(known).collect(), lines: Vec::new(), digests: Vec::new() }
+        Pairing {
+            known: rows.iter().map(known).collect(),
+            lines: Vec::new(),
+            digests: Vec::new(),
+            withdrawn: Bag::of(&old.withdrawn),
+            left_out: Vec::new(),
+        }
     }
 
     /// Takes the file's next group, and returns those of its rows that have to be stored.
     pub fn take(&mut self, group: NewGroup) -> Result<Option<NewGroup>, Malformed> {
-        self.digests.extend(&group.columns.digests);
         let mut new = Vec::new();
         for (position, (digest, number)) in
             (0..).zip(group.columns.digests.iter().zip(&group.columns.numbers))
         {
             let known = self.claim(*digest);
+            if known.is_none() && self.withdrawn.take(*digest) {
+                self.left_out.push(*digest);
+                continue;
+            }
+
+            self.digests.push(*digest);
             self.lines.push((*number, known));
             if known.is_none() {
                 new.push(position);
@@ -221,7 +260,19 @@ impl Pairing {
         let arrivals = Marks::with(&after, returned.iter().map(|[_, new]| *new)).others(&arrivals);
         let changed = [Version { table: &before, rows: gone }, Version { table: &after, rows: arrivals }];
         Succession::of(changed, &proven, old.rows.len()).retire(&mut table, leaving, &mut tally);
+        tally.left_out = self.left_out.len();
+        self.forget_withdrawn(&mut table);
         Paired { table, rows, tally }
+    }
+
+    /// Keeps only the withdrawn rows that the file still has. These include the rows that were deleted while it was being read.
+    fn forget_withdrawn(&self, table: &mut Table) {
+        if table.withdrawn.is_empty() {
+            return;
+        }
+        let mut missing = Bag::of(&[&self.digests[..], &self.left_out].concat());
+        table.digests().into_iter().for_each(|digest| _ = missing.take(digest));
+        table.withdrawn.retain(|digest| missing.take(*digest));
     }
 
     /// Gives the stored rows their places in the file. Returns the row of each line, and whether it was stored already.
@@ -265,11 +316,12 @@ impl Pairing {
 
         let mut succession = Succession::of(versions, &proven, counted);
         if matches!(leaving, Leaving::UnlessMost) {
-            succession.spare(|old, successor| {
+            let equal = succession.spare(|old, successor| {
                 new.find(successor).is_some_and(|row| {
                     before.digest(old) == new.digest(row) && before.name_of(old) == new.name_of(row)
                 })
             });
+            table.add_copies(new, equal.into_iter().filter_map(|(old, copy)| Some([old, new.find(copy)?])));
         }
         succession.retire(table, leaving, tally);
     }

@@ -25,7 +25,7 @@ const PREFIX_BYTES: usize = 6;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TableRecord {
-    /// Its file, sheet and column, as people are shown them.
+    /// See [`labels`](crate::labels).
     pub label: String,
     /// The headers of the columns that have become its texts.
     pub text_columns: Vec<String>,
@@ -84,6 +84,40 @@ impl GroupRecord {
     pub fn columns_from(&self, start: u32) -> Range<usize> {
         let first = self.texts_from(start).end;
         first..first + self.column_blocks as usize
+    }
+}
+
+/// Consecutive rows of a table that are copies of consecutive rows of another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CopiedRows {
+    /// The serial of the first of these rows.
+    pub first: u32,
+    pub rows: u32,
+    /// The table of the originals. They are no copies themselves, and may be gone.
+    pub table: DocumentId,
+    /// The serial of the first original.
+    pub original: u32,
+}
+
+impl CopiedRows {
+    /// The serial of each row, with the id of its original.
+    pub fn pairs(self) -> impl Iterator<Item = (u32, DocumentId)> {
+        (0..self.rows).map(move |at| (self.first + at, row_id(self.table, self.original + at)))
+    }
+
+    /// Joins single rows into runs, sorted by their serials.
+    pub fn joined(mut rows: Vec<CopiedRows>) -> Vec<CopiedRows> {
+        rows.sort_unstable_by_key(|row| row.first);
+        rows.dedup_by(|next, run| {
+            let continues = next.table == run.table
+                && next.first == run.first + run.rows
+                && next.original == run.original + run.rows;
+            if continues {
+                run.rows += next.rows;
+            }
+            continues
+        });
+        rows
     }
 }
 

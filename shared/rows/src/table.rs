@@ -1,7 +1,10 @@
 //! A table in memory, without its texts.
 
 use crate::columns::is_same_name;
-use crate::{Column, Columns, Digest, GroupRecord, Retired, RowEdit, Values, is_in_table, row_id, serial_of};
+use crate::{
+    Column, Columns, CopiedRows, Digest, GroupRecord, Retired, RowEdit, Values, is_in_table, row_id,
+    serial_of,
+};
 use base::ids::DocumentId;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,6 +18,10 @@ pub struct Table {
     pub fields: Values,
     pub groups: Vec<Group>,
     pub last_serial: u32,
+    /// Sorted by their serials.
+    pub copies: Vec<CopiedRows>,
+    /// The rows that people have deleted, and that the file of its project still has.
+    pub withdrawn: Vec<Digest>,
 }
 
 #[derive(Clone, Debug)]
@@ -47,7 +54,15 @@ impl Group {
 
 impl Table {
     pub fn new(id: DocumentId, name: String) -> Table {
-        Table { id, name, fields: Values::new(), groups: Vec::new(), last_serial: 0 }
+        Table {
+            id,
+            name,
+            fields: Values::new(),
+            groups: Vec::new(),
+            last_serial: 0,
+            copies: Vec::new(),
+            withdrawn: Vec::new(),
+        }
     }
 
     /// Gives the rows of a new group the next serials.
@@ -111,15 +126,54 @@ impl Table {
         self.columns(row).fields(row.position as usize, &self.fields)
     }
 
-    pub(crate) fn digest(&self, row: Row) -> Digest {
+    pub fn digest(&self, row: Row) -> Digest {
         self.columns(row).digests[row.position as usize]
     }
 
-    /// The digests of the rows that count, in the order of the file.
-    pub fn digests(&self) -> Vec<Digest> {
+    /// The rows that count, in the order of the file.
+    pub fn current_rows(&self) -> Vec<Row> {
         let mut rows: Vec<Row> = self.rows().filter(|row| self.retirement(*row).is_none()).collect();
         rows.sort_by_key(|row| self.number(*row));
-        rows.into_iter().map(|row| self.digest(row)).collect()
+        rows
+    }
+
+    /// The digests of the [`Table::current_rows`].
+    pub fn digests(&self) -> Vec<Digest> {
+        self.current_rows().into_iter().map(|row| self.digest(row)).collect()
+    }
+
+    fn serial(&self, row: Row) -> u32 {
+        serial_of(self.id, self.id_of(row))
+    }
+
+    /// The table and the serial of the row of which this one is a copy, or else its own.
+    fn original(&self, row: Row) -> (DocumentId, u32) {
+        let serial = self.serial(row);
+        match self.copies.get(self.copies.partition_point(|run| run.first + run.rows <= serial)) {
+            Some(run) if run.first <= serial => (run.table, run.original + serial - run.first),
+            _ => (self.id, serial),
+        }
+    }
+
+    /// Records that some of its rows are copies of rows of the `other` table. Each pair has its own row first.
+    pub fn add_copies(&mut self, other: &Table, pairs: impl IntoIterator<Item = [Row; 2]>) {
+        let mut copies = self.copies.clone();
+        for [own, theirs] in pairs {
+            let (table, original) = other.original(theirs);
+            if table != self.id && self.original(own).0 == self.id {
+                copies.push(CopiedRows { first: self.serial(own), rows: 1, table, original });
+            }
+        }
+        self.copies = CopiedRows::joined(copies);
+    }
+
+    /// Notes the current rows that these edits delete, so that they stay out when the file is read again. Must precede [`Table::fold`].
+    pub fn withdraw(&mut self, edits: &[(DocumentId, RowEdit)]) {
+        for (id, _) in edits.iter().filter(|(_, edit)| edit.is_deleted) {
+            if let Some(row) = self.find(*id).filter(|row| self.retirement(*row).is_none()) {
+                self.withdrawn.push(self.digest(row));
+            }
+        }
     }
 
     /// The names of the columns in which a row that counts has a value, among those that `of` chooses in each group.

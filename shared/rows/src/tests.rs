@@ -434,3 +434,33 @@ fn rows_that_were_overwritten_return_from_the_trash_as_one_chain_of_versions() {
     stored.delete(&[1]);
     assert_eq!(stored.counted(), ["3 third"]);
 }
+
+#[test]
+fn a_withdrawn_row_stays_out_while_the_file_has_it() {
+    let mut stored = Stored::of(&["yes", "secret", "yes"]);
+    let deletions =
+        [2, 3].map(|serial| (row_id(TABLE, serial), RowEdit { is_deleted: true, ..RowEdit::default() }));
+    stored.table.withdraw(&deletions);
+    stored.table.fold(&deletions);
+    let counted = |stored: &Stored| -> Vec<String> {
+        stored.table.current_rows().into_iter().map(|row| stored.text(row).to_owned()).collect()
+    };
+
+    assert_eq!(stored.import(&["yes", "secret", "yes", "new"]).left_out, 2);
+    assert_eq!(counted(&stored), ["yes", "new"]);
+
+    stored.import(&["yes", "secret"]);
+    assert_eq!(stored.import(&["yes", "secret", "yes"]).left_out, 1);
+    assert_eq!(counted(&stored), ["yes", "yes"]);
+}
+
+#[test]
+fn the_copy_of_a_copy_names_the_original_in_one_run() {
+    let table =
+        |number: u8| Table { id: DocumentId::from_bytes([number; 10]), ..Stored::of(&["a", "b", "c"]).table };
+    let [first, mut second, mut third] = [1, 2, 3].map(table);
+    let pairs = || first.rows().map(|row| [row, row]);
+    second.add_copies(&first, pairs());
+    third.add_copies(&second, pairs());
+    assert_eq!(third.copies, [CopiedRows { first: 1, rows: 3, table: first.id, original: 1 }]);
+}

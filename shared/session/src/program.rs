@@ -17,8 +17,10 @@ impl Level {
     pub const FIRST: Level = Level(1);
     /// The lowest level at which a cluster serves clients, and which every member must support.
     pub const FLOOR: Level = Level(7);
+    /// The lowest level at which this program serves texts. Below it, a member still votes and serves keys.
+    pub const TEXTS: Level = Level(8);
     /// The highest level that this program supports.
-    pub const NEWEST: Level = Level(7);
+    pub const NEWEST: Level = Level(8);
 
     pub const fn new(number: u8) -> Level {
         Level(number)
@@ -82,7 +84,7 @@ impl Program {
     }
 }
 
-/// Formats as `0.6.0, levels 1 to 7`.
+/// Formats as `0.6.0, levels 1 to 8`.
 impl fmt::Display for Program {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Program { version, from, to } = self;

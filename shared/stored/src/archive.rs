@@ -6,10 +6,8 @@ use crate::{Catalogue, Cluster, ServiceResult, request_error};
 use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
-use catalogue::reserved::is_derived;
 use catalogue::{Answer, Query};
 use node::api::{ErrorCode, Reply, Request};
-use node::sources::is_own_field;
 use node::state_machine::{BlockRef, Document};
 use questions::row_groups::{Slot, Standing};
 use std::collections::{BTreeMap, BTreeSet};
@@ -116,14 +114,24 @@ impl Archive {
     /// Leaves out temporary texts and earlier versions.
     pub async fn read<C: Cluster>(cluster: &C, catalogue: &Catalogue) -> ServiceResult<Archive> {
         let is_kept = |text: &Document| text.expires_at.is_none();
-        let replaced = catalogue.sources().replaced();
+        let identities = &catalogue.identities;
+        let is_stored_row = |text: &Document| {
+            identities.table(text.id).and_then(|origin| catalogue.tables.rows.find(origin.row?)).is_some()
+        };
+        let is_wanted =
+            |text: &&Document| is_kept(text) && !identities.is_earlier(text.id) && !is_stored_row(text);
+
         let mut hand_ins = hand_ins(cluster).await?;
         let mut all = Vec::new();
-        for text in catalogue.texts.iter().filter(|text| is_kept(text) && !replaced.contains_key(&text.id)) {
-            let mut fields = catalogue.fields.get(&text.id).cloned().unwrap_or_default();
-            fields.retain(|name, _| !is_derived(name));
+        let mut texts: Vec<&Document> = catalogue.texts.iter().filter(is_wanted).collect();
+        texts.sort_by_key(|text| text.added_at);
+        let mut sets = BTreeSet::new();
+        for text in texts {
+            let fields = catalogue.fields.get(&text.id).cloned().unwrap_or_default();
+            let read_from = identities.table(text.id).map(|origin| origin.label.clone());
             let hand_in = hand_ins.remove(&text.id);
-            let mut entry = Entry { name: text.name.clone(), fields, hand_in, ..Entry::default() };
+            let mut entry = Entry { name: text.name.clone(), fields, hand_in, read_from, ..Entry::default() };
+            entry.may_be_copy = identities.copy_set(text.id).is_some_and(|set| !sets.insert(set));
             if catalogue.transcripts.contains(&text.id) {
                 entry.labels = labels(cluster, text.id).await?;
             }
@@ -273,12 +281,8 @@ impl Contents for Blocks<'_> {
 }
 
 fn fields_as_csv(index: &[Entry]) -> io::Result<Vec<u8>> {
-    let names: BTreeSet<&str> = index
-        .iter()
-        .flat_map(|entry| entry.fields.keys())
-        .map(String::as_str)
-        .filter(|name| is_own_field(name))
-        .collect();
+    let names: BTreeSet<&str> =
+        index.iter().flat_map(|entry| entry.fields.keys()).map(String::as_str).collect();
     let row = |entry: &Entry| {
         let values = [Some(&entry.file)].into_iter().chain(names.iter().map(|name| entry.fields.get(*name)));
         values.map(|value| value.cloned().map_or(Cell::Empty, Cell::Text)).collect()

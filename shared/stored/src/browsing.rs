@@ -7,7 +7,6 @@ use api::{DocumentList, DocumentView, FieldSummary, TableShare, TableSummary, Va
 use base::ids::DocumentId;
 use base::limits;
 use node::api::ErrorCode;
-use node::sources::is_own_field;
 use questions::fields::{Scale, is_same_field, number_of, value_of};
 use questions::report::thousands;
 use questions::row_groups::{Item, RowList, Slot};
@@ -60,10 +59,7 @@ impl Catalogue {
         let list = &self.tables.rows;
 
         let mut names = BTreeMap::new();
-        for name in list
-            .field_names()
-            .filter(|name| is_own_field(name) && (field == "*" || is_same_field(name, field)))
-        {
+        for name in list.field_names().filter(|name| field == "*" || is_same_field(name, field)) {
             names.entry(name.to_lowercase()).or_insert(name);
         }
         let fields = names
@@ -149,7 +145,7 @@ impl Catalogue {
         let view = |item: &Item| -> DocumentView {
             match *item {
                 Item::Row(slot) => self.row_view(slot),
-                Item::Text(text) => described(&chosen.texts[text], self.fields.get(&chosen.texts[text].id)),
+                Item::Text(text) => described(&chosen.texts[text], &self.fields, &self.identities),
             }
         };
         let documents = items[first..].iter().skip(page.offset).take(page.limit).map(view).collect();

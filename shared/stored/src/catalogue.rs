@@ -9,17 +9,18 @@ use base::limits;
 use bytes::Bytes;
 use node::api::ErrorCode;
 use node::authorship;
-use node::sources::{Sources, TABLE, column_of};
+use node::identities::Identities;
 use node::state_machine::{BlockRef, Document, Job, JobKind, Origin};
 use questions::Readings;
 use questions::fields::is_same_field;
+use rows::labels::column_of;
 use search::collation::name_key;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 use texts::{Kind, MARKS_TRANSCRIPTS_SINCE};
 use words::Mode;
 
-/// All texts of a room, sorted by id, and their fields.
+/// All texts of a room, sorted by id, with their fields and identities.
 #[derive(Debug, Default)]
 pub struct Catalogue {
     /// See [`node::api::Reply::TextsVersion`].
@@ -27,6 +28,7 @@ pub struct Catalogue {
     /// Without the tables and their rows.
     pub texts: Vec<Document>,
     pub fields: Arc<AllFields>,
+    pub identities: Arc<Identities>,
     pub tables: Arc<Tables>,
     /// The texts that were read as transcripts.
     pub transcripts: BTreeSet<DocumentId>,
@@ -35,15 +37,6 @@ pub struct Catalogue {
 }
 
 impl Catalogue {
-    /// Of a room without tables.
-    pub fn of_texts(texts: Vec<Document>, fields: AllFields) -> Catalogue {
-        Catalogue { texts, fields: Arc::new(fields), ..Catalogue::default() }
-    }
-
-    pub fn sources(&self) -> Sources<'_> {
-        Sources::new(&self.texts, &self.fields)
-    }
-
     pub fn text(&self, id: DocumentId) -> Option<&Document> {
         self.texts.binary_search_by_key(&id, |text| text.id).ok().map(|at| &self.texts[at])
     }
@@ -64,7 +57,7 @@ impl Catalogue {
 
         for text in texts {
             let is_transcript = self.transcripts.contains(&text.id);
-            let is_row = self.fields.get(&text.id).is_some_and(|fields| fields.contains_key(TABLE));
+            let is_row = self.identities.table(text.id).is_some();
             let may_lack_labels = |origin: &Origin| {
                 origin.reader < MARKS_TRANSCRIPTS_SINCE || origin.kind == Kind::Subtitles.as_str()
             };
@@ -83,27 +76,30 @@ impl Catalogue {
 
     /// `None` if there is nothing to hide.
     fn without_text_columns(&self) -> Option<Catalogue> {
-        let single_rows = || self.fields.values().filter(|fields| fields.contains_key(TABLE));
-        let mut headers: BTreeSet<&str> =
-            single_rows().filter_map(|fields| column_of(&fields[TABLE])).collect();
+        let origins = self.identities.0.values().filter_map(|identity| identity.table.as_ref());
+        let mut headers: BTreeSet<&str> = origins.filter_map(|origin| column_of(&origin.label)).collect();
         headers.extend(
             self.tables.rows.tables().iter().flat_map(|table| &table.text_columns).map(String::as_str),
         );
         let is_text = |name: &str| headers.iter().any(|header| is_same_field(header, name));
 
-        let mut names = single_rows().flat_map(|fields| fields.keys()).chain(self.tables.rows.field_names());
+        let is_row = |id: &DocumentId| self.identities.table(*id).is_some();
+        let single_rows = self.fields.iter().filter(|(id, _)| is_row(id));
+        let mut names =
+            single_rows.flat_map(|(_, fields)| fields.keys()).chain(self.tables.rows.field_names());
         if !names.any(|name| is_text(name)) {
             return None;
         }
 
         let mut fields = AllFields::clone(&self.fields);
-        for own in fields.values_mut().filter(|fields| fields.contains_key(TABLE)) {
+        for (_, own) in fields.iter_mut().filter(|(id, _)| is_row(id)) {
             own.retain(|name, _| !is_text(name));
         }
         Some(Catalogue {
             version: self.version,
             texts: self.texts.clone(),
             fields: Arc::new(fields),
+            identities: self.identities.clone(),
             tables: Arc::new(self.tables.without_text_columns(&is_text)),
             transcripts: self.transcripts.clone(),
             for_viewers: OnceLock::from(None),
@@ -129,11 +125,11 @@ impl Catalogue {
     }
 
     pub fn selected(&self, Chosen { texts, rows, unreadable, warnings }: Chosen, mode: Mode) -> Selected {
-        let (fields, tables) = (self.fields.clone(), self.tables.clone());
         Selected {
             documents: texts,
-            fields,
-            tables,
+            fields: self.fields.clone(),
+            identities: self.identities.clone(),
+            tables: self.tables.clone(),
             rows,
             unreadable,
             warnings,
@@ -173,8 +169,9 @@ pub struct Selected {
     pub unreadable: Vec<Document>,
     /// In an answer about more texts than this, tables stand for their rows.
     pub listed_max: usize,
-    /// Of all texts in the room.
+    /// The fields and the identities are those of all texts in the room.
     pub fields: Arc<AllFields>,
+    pub identities: Arc<Identities>,
     /// Their count, if the question needs one.
     pub job: Option<Arc<Job>>,
     /// What was left out.
@@ -192,6 +189,7 @@ impl Selected {
             unreadable: Vec::new(),
             listed_max: limits::DOCUMENTS_MAX,
             fields: Arc::default(),
+            identities: Arc::default(),
             job: None,
             warnings: Vec::new(),
         }
@@ -240,12 +238,12 @@ impl Selected {
 
     /// Replaces names by [`authorship::labels`], and sorts the texts by those. Returns the fingerprint that they had before.
     pub fn label(&mut self) -> String {
-        let mut fingerprint = node::sources::fingerprint(&mut self.documents.iter(), &self.fields);
+        let mut fingerprint = node::fingerprint(&mut self.documents.iter(), &self.fields);
         if self.has_rows() {
             let both = format!("{fingerprint} {}", self.tables.rows.fingerprint(&self.rows));
             fingerprint = Hash::of(both.as_bytes()).to_string()[..fingerprint.len()].to_owned();
         }
-        let labels = authorship::labels(self.documents.iter(), &self.fields);
+        let labels = authorship::labels(self.documents.iter(), &self.fields, &self.identities);
         if !labels.is_empty() {
             for text in &mut self.documents {
                 labels.get(&text.id).inspect(|label| text.name.clone_from(label));

@@ -3,19 +3,16 @@
 use crate::names::{Names, some_of};
 use crate::tables::Tables;
 use crate::{Catalogue, CorpusError, ServiceResult, request_error};
+use api::TABLE_CONDITION;
 use base::ids::DocumentId;
-use base::paths::{are_alike, last_part};
-use catalogue::reserved::is_of_table;
+use base::paths::last_part;
 use node::api::{ErrorCode, RequestError};
-use node::sources::{TABLE, is_own_field, may_be_one_table};
 use node::state_machine::{Document, TextFields};
-use questions::fields::{normalised, value_of};
+use questions::fields::normalised;
 use questions::report::counted;
 use questions::row_groups::{Slot, Standing};
 use questions::selection::{Condition, RoomFields, Selection, nothing_selected};
-use rows::Digest;
 use search::collation::name_key;
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
@@ -227,12 +224,11 @@ fn keep_each_once(
     catalogue: &Catalogue,
     named: &BTreeSet<DocumentId>,
 ) -> Vec<String> {
-    let sources = catalogue.sources();
-    let replaced = sources.replaced();
+    let identities = &catalogue.identities;
     let mut versions =
-        texts.extract_if(.., |text| replaced.contains_key(&text.id) && !named.contains(&text.id)).count();
-    let copies = sources.redundant(texts, named);
-    texts.retain(|text| !copies.contains(&text.id));
+        texts.extract_if(.., |text| identities.is_earlier(text.id) && !named.contains(&text.id)).count();
+    let redundant = identities.redundant(texts, &catalogue.fields, named);
+    texts.retain(|text| !redundant.contains(&text.id));
 
     let list = &catalogue.tables.rows;
     let is_named = |slot: Slot| !named.is_empty() && named.contains(&list.id(slot));
@@ -242,27 +238,29 @@ fn keep_each_once(
             versions += 1;
         }
     }
-    let mut copies = copies.len() + list.drop_copies(rows, &is_named);
-    let mut singles = BTreeSet::new();
-    for (single, slot) in copies_of_rows(texts, catalogue) {
-        if named.contains(&single) {
-            copies += usize::from(!is_named(slot) && std::mem::take(&mut rows[slot as usize]));
-        } else if rows[slot as usize] || list.standings()[slot as usize] == Standing::EarlierVersion {
-            singles.insert(single);
-        }
-    }
-    texts.retain(|text| !singles.contains(&text.id));
-    copies += singles.len();
 
-    let mut warnings = Vec::new();
-    for (first, import) in sources.imports() {
-        if texts.iter().any(|text| sources.is_imported(text, first, &import)) {
-            warnings.push(format!(
-                "rows may be missing from {}: its import has not finished. If that was interrupted, add the file again",
-                import.table
-            ));
+    // Of a row and its copy among the texts, the row counts, unless only the text is named.
+    let mut copies = redundant.len();
+    texts.retain(|text| {
+        let Some(slot) = identities.table(text.id).and_then(|origin| list.find(origin.row?)) else {
+            return true;
+        };
+        if named.contains(&text.id) {
+            copies += usize::from(!is_named(slot) && std::mem::take(&mut rows[slot as usize]));
+            return true;
         }
-    }
+        let is_copy = rows[slot as usize] || list.standings()[slot as usize] == Standing::EarlierVersion;
+        copies += usize::from(is_copy);
+        !is_copy
+    });
+    copies += list.drop_copies(rows, &is_named);
+
+    let origins = texts.iter().filter_map(|text| identities.table(text.id));
+    let incomplete: BTreeSet<&String> =
+        origins.filter(|origin| origin.is_incomplete).map(|origin| &origin.label).collect();
+    let warning =
+        |label| format!("rows may be missing from {label}: its import was interrupted. Add the file again");
+    let mut warnings: Vec<String> = incomplete.into_iter().map(warning).collect();
     if versions > 0 {
         warnings.push(format!("left out: {}", counted(versions as u64, "earlier version")));
     }
@@ -273,39 +271,6 @@ fn keep_each_once(
         ));
     }
     warnings
-}
-
-/// Those of the texts that equal a row, each with that row, as after a room's download was added to that room.
-fn copies_of_rows(texts: &[&Document], catalogue: &Catalogue) -> Vec<(DocumentId, Slot)> {
-    let tables = &catalogue.tables;
-    if tables.rows.is_empty() {
-        return Vec::new();
-    }
-    let is_row = |text: &&Document| {
-        catalogue.fields.get(&text.id).is_some_and(|fields| is_of_table(&text.name, fields))
-    };
-    let single_rows: Vec<&Document> =
-        texts.iter().copied().filter(is_row).filter(|text| text.blocks.len() == 1).collect();
-    let names = Names::of(single_rows.iter().copied());
-    let slots =
-        tables.rows.with_ends(&single_rows.iter().map(|text| last_part(&text.name)).collect::<Vec<_>>());
-
-    let mut copies = Vec::new();
-    for slot in slots {
-        let view = catalogue.row_view(slot);
-        let (table, row) = tables.rows.row(slot);
-        let is_equal = |text: &&Document| {
-            let agrees = |(name, value): (&String, &String)| match name.as_str() {
-                TABLE => view.table.as_ref().is_some_and(|own| may_be_one_table(own, value)),
-                _ => value_of(&view.fields, name).is_none_or(|own| own == value),
-            };
-            Digest::of_text(text.blocks[0].hash) == table.columns(row).digests[row.position as usize].text
-                && are_alike(&text.name, &view.name)
-                && catalogue.fields[&text.id].iter().all(agrees)
-        };
-        copies.extend(names.with_end(&view.name).filter(is_equal).map(|text| (text.id, slot)));
-    }
-    copies
 }
 
 #[derive(Default)]
@@ -400,7 +365,7 @@ impl Choice {
             return Err(refusal(ErrorCode::NotFound, nothing_selected(which, &choice.warnings)));
         }
         if stored == Stored::WithCopies {
-            choice.texts.extend(catalogue.sources().copies_of(&choice.texts).into_keys());
+            choice.texts.extend(catalogue.identities.copies_of(&choice.texts).into_keys());
             tables.rows.add_copies(&mut choice.rows);
         }
         Ok(choice)
@@ -437,12 +402,17 @@ fn matching<'a>(
 ) -> ServiceResult<Vec<&'a Document>> {
     let nothing = TextFields::new();
     let tables = &catalogue.tables;
-    let labels: Vec<TextFields> =
-        tables.stored.iter().map(|table| [(TABLE.to_owned(), table.label().to_owned())].into()).collect();
-    let of_texts: Vec<&TextFields> = catalogue.fields.values().chain(&labels).collect();
+    let as_field = |label: &str| TextFields::from([(TABLE_CONDITION.to_owned(), label.to_owned())]);
+    let labels: Vec<TextFields> = tables.stored.iter().map(|table| as_field(table.label())).collect();
+    let mut labels_of_texts = AllFields::new();
+    for (id, identity) in &catalogue.identities.0 {
+        labels_of_texts.extend(identity.table.as_ref().map(|origin| (*id, as_field(&origin.label))));
+    }
+
+    let of_texts: Vec<&TextFields> =
+        catalogue.fields.values().chain(&labels).chain(labels_of_texts.values()).collect();
     let all = RoomFields { texts: &of_texts, rows: Some(&catalogue.tables.rows) };
     let mut matching: Vec<&Document> = catalogue.texts.iter().collect();
-    let replaced = LazyCell::new(|| catalogue.sources().replaced());
     for mut condition in conditions {
         checkpoint()?;
         if purpose == Purpose::Change {
@@ -458,11 +428,11 @@ fn matching<'a>(
                 &format!("no text has the field \"{name}\""),
             ));
         }
-        let mut own: Vec<_> =
-            matching.iter().map(|text| catalogue.fields.get(&text.id).unwrap_or(&nothing)).collect();
 
-        // Rows that are stored in groups have their table's label without a column for it.
-        let is_of_tables = name == TABLE;
+        // The label of a table is tested like a field, once for all its rows.
+        let is_of_tables = name == TABLE_CONDITION;
+        let fields = if is_of_tables { &labels_of_texts } else { &*catalogue.fields };
+        let mut own: Vec<_> = matching.iter().map(|text| fields.get(&text.id).unwrap_or(&nothing)).collect();
         if is_of_tables {
             own.extend(&labels);
         }
@@ -471,7 +441,7 @@ fn matching<'a>(
         let counts = |at: usize| {
             matching
                 .get(at)
-                .is_some_and(|text| !replaced.contains_key(&text.id) && text.word_list().is_none())
+                .is_some_and(|text| !catalogue.identities.is_earlier(text.id) && text.word_list().is_none())
         };
         let met = all.test(&condition, (&own, &counts), tested, warnings);
         let mut met = met.map_err(|error| CorpusError::from(error).0)?.into_iter();
@@ -500,11 +470,7 @@ fn keep_permanent(texts: &mut Vec<&Document>, rows: &mut [bool], tables: &Tables
 
 /// An error whose hint lists the existing fields.
 pub fn no_field(fields: &AllFields, tables: &Tables, message: &str) -> RequestError {
-    let names = fields
-        .values()
-        .flat_map(BTreeMap::keys)
-        .chain(tables.rows.field_names())
-        .filter(|name| is_own_field(name));
+    let names = fields.values().flat_map(BTreeMap::keys).chain(tables.rows.field_names());
     let known: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
     let hint = match known.is_empty() {
         true => "no text has any: `wordraft documents describe` and PATCH documents set them".to_owned(),
@@ -533,7 +499,7 @@ pub fn refusal(code: ErrorCode, message: String) -> RequestError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::samples::{document, files};
+    use crate::samples::{document, files, room_of};
 
     fn list(
         all: &[Document],
@@ -541,7 +507,7 @@ mod tests {
         which: &str,
         stored: Stored,
     ) -> ServiceResult<Vec<Document>> {
-        let catalogue = Catalogue::of_texts(all.to_vec(), fields.clone());
+        let catalogue = room_of(all, fields);
         Ok(catalogue.choose(which, stored)?.texts)
     }
 

@@ -8,7 +8,6 @@ use base::ids::{Hash, JobId};
 use base::limits;
 use bytes::Bytes;
 use node::api::{ErrorCode, RequestError};
-use node::sources::own_fields;
 use node::state_machine::{BlockRef, Document};
 use parking_lot::Mutex;
 use questions::fields::value_of;
@@ -105,7 +104,7 @@ where
 {
     pub fn new(source: F, selected: Selected) -> Self {
         let texts = selected.documents.iter().map(|Document { id, name, .. }| {
-            let fields = Arc::new(own_fields(selected.fields.get(id)));
+            let fields = Arc::new(selected.fields.get(id).cloned().unwrap_or_default());
             Text { id: id.to_string(), name: name.clone(), fields }
         });
         let threads = source.threads();

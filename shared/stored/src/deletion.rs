@@ -30,13 +30,16 @@ impl Catalogue {
         let mut deletion = Plan::default();
         deletion.report.warnings = std::mem::take(&mut chosen.warnings);
 
-        let replaced = self.sources().replaced();
         let named: BTreeSet<DocumentId> = chosen.texts.iter().map(|text| text.id).collect();
-        let is_doomed =
-            |id: &DocumentId| named.contains(id) || replaced.get(id).is_some_and(|id| named.contains(id));
+        let is_doomed = |id: &DocumentId| {
+            named.contains(id) || self.identities.replaced_by(*id).is_some_and(|id| named.contains(&id))
+        };
         for text in self.texts.iter().filter(|text| is_doomed(&text.id)).chain(&chosen.unreadable) {
-            let list =
-                if replaced.contains_key(&text.id) { &mut deletion.earlier } else { &mut deletion.current };
+            let list = if self.identities.is_earlier(text.id) {
+                &mut deletion.earlier
+            } else {
+                &mut deletion.current
+            };
             list.push(text.id);
             deletion.changed.push(text.clone());
         }

@@ -9,6 +9,7 @@ mod cluster;
 mod corpus;
 pub mod deletion;
 mod languages;
+mod migrate;
 pub mod names;
 mod results;
 pub mod samples;

@@ -1,8 +1,13 @@
 //! Texts for the tests of this crate and of the server.
 
+use crate::Catalogue;
+use crate::chosen::AllFields;
 use base::ids::{DocumentId, Hash};
 use base::time::Time;
+use catalogue::{CopySet, Identity};
+use node::identities::Identities;
 use node::state_machine::{BlockRef, Document};
+use std::sync::Arc;
 
 pub fn document(id: u8, name: &str, text: &str) -> Document {
     let block = BlockRef { hash: Hash::of(text.as_bytes()), bytes: text.len() as u32 };
@@ -17,6 +22,16 @@ pub fn document(id: u8, name: &str, text: &str) -> Document {
         origin: None,
         by: None,
     }
+}
+
+/// A room without tables, in which all equal texts are copies.
+pub fn room_of(texts: &[Document], fields: &AllFields) -> Catalogue {
+    let identity = |text: &Document| {
+        let first = texts.iter().position(|other| other.blocks == text.blocks);
+        (text.id, Identity { copies: first.map(|first| CopySet(first as u64)), ..Identity::default() })
+    };
+    let identities = Arc::new(Identities(texts.iter().map(identity).collect()));
+    Catalogue { texts: texts.to_vec(), fields: Arc::new(fields.clone()), identities, ..Catalogue::default() }
 }
 
 /// Texts whose names are paths.

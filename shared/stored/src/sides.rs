@@ -120,7 +120,7 @@ fn others(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, a: &Side) -> Servic
         }
         Counted::Rows(texts) => (texts.documents.iter().map(|text| text.id).collect(), texts.rows.clone()),
     };
-    named.extend(catalogue.sources().copies_of(&named).into_keys());
+    named.extend(catalogue.identities.copies_of(&named).into_keys());
     catalogue.tables.rows.add_copies(&mut rows);
 
     let mut others = choose_within(catalogue, "", Stored::Once, checkpoint)?;

@@ -12,7 +12,7 @@ mod trash;
 mod writing;
 
 pub use changes::{delete_rows, describe_rows, make_current, needs_tidying, tidy};
-pub use import::{FromDownload, Import, Imported, NewTable, has_single_rows};
+pub use import::{FromDownload, Import, Imported, NewTable};
 pub use loading::{ColumnCache, Listing};
 pub use trash::{change_trash, trashed_rows};
 pub use writing::discard;
@@ -23,6 +23,7 @@ use base::ids::{DocumentId, Hash};
 use base::time::{Duration, Time};
 use bytes::Bytes;
 use catalogue::Place;
+use catalogue::migrate::Comparison;
 use node::api::{ErrorCode, ListedTable, RequestError};
 use node::state_machine::{BlockRef, Document};
 use questions::row_groups::{RowList, Rows, Slot, Standing};
@@ -40,6 +41,8 @@ pub struct Tables {
     /// Those of whose columns a block cannot be read now.
     pub unreadable: Vec<Document>,
     trashed: Vec<(DocumentId, Place)>,
+    /// What this reader has worked out, and the room has yet to [record](crate::migrate).
+    pub(crate) comparisons: Vec<(DocumentId, Comparison)>,
     /// The stamp of the latest edit that `rows` has.
     last_edit: u64,
     now: Time,

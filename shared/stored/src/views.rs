@@ -1,13 +1,13 @@
 //! Texts and rows as the API lists them.
 
-use crate::chosen::{Chosen, Stored};
+use crate::chosen::{AllFields, Chosen, Stored};
 use crate::{Catalogue, ServiceResult, request_error};
 use api::{DocumentList, DocumentView};
 use base::ids::DocumentId;
 use base::limits;
 use node::api::ErrorCode;
-use node::sources;
-use node::state_machine::{Document, TextFields};
+use node::identities::Identities;
+use node::state_machine::Document;
 use questions::report::thousands;
 use questions::row_groups::{Item, Slot, Standing};
 
@@ -43,9 +43,13 @@ pub fn document(document: &Document) -> DocumentView {
     }
 }
 
-pub fn described(text: &Document, fields: Option<&TextFields>) -> DocumentView {
-    let table = fields.and_then(|fields| fields.get(sources::TABLE)).cloned();
-    DocumentView { fields: sources::own_fields(fields), table, ..document(text) }
+pub fn described(text: &Document, fields: &AllFields, identities: &Identities) -> DocumentView {
+    DocumentView {
+        fields: fields.get(&text.id).cloned().unwrap_or_default(),
+        table: identities.table(text.id).map(|origin| origin.label.clone()),
+        replaced_by: identities.replaced_by(text.id),
+        ..document(text)
+    }
 }
 
 impl Catalogue {
@@ -120,16 +124,9 @@ impl Catalogue {
             ));
         }
 
-        let replaced = self.sources().replaced();
         let view = |item: Item| match item {
             Item::Row(slot) => self.row_view(slot),
-            Item::Text(text) => {
-                let text = &chosen.texts[text];
-                DocumentView {
-                    replaced_by: replaced.get(&text.id).copied(),
-                    ..described(text, self.fields.get(&text.id))
-                }
-            }
+            Item::Text(text) => described(&chosen.texts[text], &self.fields, &self.identities),
         };
         let skipped = first.saturating_sub(tables.len());
         let mut documents: Vec<DocumentView> = tables.into_iter().skip(first).take(length).collect();

@@ -56,6 +56,7 @@ fn command(command_in_log: &Command) -> (String, Option<Call>) {
         | Command::AddText { .. }
         | Command::DeleteDocument { .. }
         | Command::DeleteDocumentOnly { .. }
+        | Command::DeleteTexts { .. }
         | Command::RenameDocument { .. }
         | Command::Commit { .. }
         | Command::Convert { .. }

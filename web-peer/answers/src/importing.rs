@@ -16,8 +16,8 @@ use node::state_machine::Retention;
 use questions::report::{counted, thousands};
 use rows::NewGroup;
 use std::sync::Arc;
-use stored::tables::{ColumnCache, FromDownload, Import, Imported, NewTable, has_single_rows};
-use stored::{Catalogue, Cluster as _, ServiceResult, request_error};
+use stored::tables::{ColumnCache, FromDownload, Import, Imported, NewTable};
+use stored::{Cluster as _, ServiceResult, request_error};
 
 struct Importer {
     node: NodeLink,
@@ -58,7 +58,6 @@ pub async fn serve(
 impl Importer {
     async fn take(&mut self, step: Step, attachment: Attachment) -> ServiceResult<Done> {
         match step {
-            Step::Check { file, label } => return self.takes_groups(&file, &label).await.map(Done::Checked),
             Step::Begin(file) => self.begin(file).await?,
             Step::Add(group) => {
                 let Attachment::Bytes(bytes) = attachment else { return Err(unexpected()) };
@@ -85,18 +84,13 @@ impl Importer {
         Ok(Done::Taken)
     }
 
-    async fn takes_groups(&self, file: &str, label: &str) -> ServiceResult<bool> {
-        // Only the leader answers this, so the node has caught up afterwards.
-        self.node.send(Request::ListDocuments).await?;
-
-        let catalogue = Catalogue::read(&self.node, &self.cache).await?;
-        Ok(!has_single_rows(&catalogue, file, label))
-    }
-
     async fn begin(
         &mut self,
         TableFile { name, label, text_columns, intent, is_manager, rows_max, downloaded }: TableFile,
     ) -> ServiceResult<()> {
+        // Only the leader answers this, so the node has caught up afterwards.
+        self.node.send(Request::ListDocuments).await?;
+
         let arrived = self.arrived.clone();
         let download = downloaded.as_ref().map(|table| FromDownload { original: table.id, arrived });
         let new = NewTable {

@@ -90,8 +90,12 @@ pub struct TextOfFile {
     pub foreign: Vec<String>,
     /// Such as the sender of an e-mail.
     pub fields: TextFields,
+    /// The label of the table from which it was read.
+    pub table: Option<String>,
     /// The encoded labels of a transcript.
     pub labels: Option<Vec<u8>>,
+    /// Whether a downloaded room counted it only once together with an earlier text of this file.
+    pub may_be_copy: bool,
     /// Set if it was a hand-in of a downloaded room.
     pub hand_in: Option<catalogue::DownloadedHandIn>,
 }

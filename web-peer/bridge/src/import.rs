@@ -9,11 +9,6 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]
 pub enum Step {
-    /// Asks whether the room can store this table in groups.
-    Check {
-        file: String,
-        label: String,
-    },
     Begin(TableFile),
     /// The group comes with this message.
     Add(Group),
@@ -27,7 +22,6 @@ pub enum Step {
 
 #[derive(Serialize, Deserialize)]
 pub enum Done {
-    Checked(bool),
     Taken,
     Abandoned,
     Stored {
@@ -54,7 +48,7 @@ pub enum RowTask {
 #[derive(Serialize, Deserialize)]
 pub struct TableFile {
     pub name: String,
-    /// See [`node::sources::TableNames`].
+    /// See [`rows::labels`].
     pub label: String,
     /// The headers of the columns that become its texts.
     pub text_columns: Vec<String>,

@@ -8,8 +8,8 @@ use bridge::files::{Choice, FromFiles, OwnedSheet, RefusedFile, TextOfFile, Text
 use bridge::{Attachment, from_value, on_demand, post, post_with};
 use catalogue::{DownloadedHandIn, Pupil, RoundKey};
 use js_sys::{Array, Uint8Array};
-use node::sources::{self, TableNames};
-use node::state_machine::{FIELDS_MAX, Job, JobState, Origin};
+use node::state_machine::{Job, JobState, Origin};
+use rows::labels::Labeller;
 use std::collections::BTreeMap;
 use std::io::{self, Read};
 use tables::{Format, Sheet};
@@ -152,7 +152,7 @@ fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<
 /// Collects the extracted texts for the page. The browser holds their content.
 struct PageSink<'a> {
     text: Option<PendingText>,
-    tables: Option<TableNames>,
+    tables: Option<Labeller>,
     choice: &'a Choice,
     messages: Vec<(FromFiles, Attachment)>,
     /// Whether all texts so far are tables.
@@ -175,7 +175,7 @@ struct PendingText {
 impl<'a> PageSink<'a> {
     fn new(file: &str, choice: &'a Choice) -> PageSink<'a> {
         let tables =
-            choice.column.as_ref().map(|column| TableNames::new(file, choice.sheet.as_deref(), column));
+            choice.column.as_ref().map(|column| Labeller::new(file, choice.sheet.as_deref(), column));
         PageSink { text: None, tables, choice, messages: Vec::new(), is_table: None, names: BTreeMap::new() }
     }
 
@@ -255,10 +255,11 @@ impl TextSink for PageSink<'_> {
             characters: None,
         };
         let labels = about.labels(&text.remarks).map(Labels::encode);
-        let mut fields = choice::fields(self.choice, about.fields);
-        if let Some(tables) = self.tables.as_mut().filter(|_| fields.len() < FIELDS_MAX) {
-            fields.insert(sources::TABLE.to_owned(), tables.of(&text.name));
-        }
+        let fields = choice::fields(self.choice, about.fields);
+        let table = match &about.downloaded {
+            Some(downloaded) => downloaded.table.clone(),
+            None => self.tables.as_mut().map(|tables| tables.of(&text.name)),
+        };
         let is_encoding_doubtful = about.encoding.is_some_and(|found| found.is_doubtful());
         let extracted = TextOfFile {
             namesakes: self.namesakes(&text.name),
@@ -268,7 +269,9 @@ impl TextSink for PageSink<'_> {
             is_encoding_doubtful,
             foreign: text.foreign,
             fields,
+            table,
             labels,
+            may_be_copy: about.downloaded.as_ref().is_some_and(|text| text.may_be_copy),
             hand_in: about.downloaded.and_then(|text| text.hand_in).map(hand_in),
         };
         self.messages.push((FromFiles::Text(extracted), content));

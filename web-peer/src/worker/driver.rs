@@ -21,6 +21,7 @@ use bridge::{Attachment, CallId, SelfView, Start, StoragePlace, StorageView, ToP
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::{FutureExt as _, Stream, StreamExt as _, stream};
 use node::api::{Event, Reply, Request};
+use node::identities::Identities;
 use node::recording::Start as NodeStart;
 use node::storage::{LogStore, StorageError};
 use node::wire::invitation::{Credential, Permission};
@@ -251,10 +252,11 @@ impl Driver {
         let state = self.node.state();
         Some(match request {
             Request::GetTextsVersion => Reply::TextsVersion(self.texts_version),
-            Request::ListTexts => Reply::Texts {
+            Request::ListTexts if self.node.machine().serves_texts() => Reply::Texts {
                 version: self.texts_version,
                 documents: state.documents.values().cloned().collect(),
                 fields: map_of(state.fields.all().iter().map(|(id, fields)| (*id, fields.clone()))),
+                identities: Identities(self.node.machine().identities().clone()),
                 tables: self.node.applied_tables(),
             },
             Request::ListJobs => Reply::Jobs(state.jobs.values().cloned().collect()),

@@ -2,11 +2,11 @@
 
 use super::model::{Model, Source, Version};
 use super::steps::Step;
-use base::ids::{DocumentId, Hash};
+use base::ids::Hash;
 use base::rng::Rng;
 use catalogue::project::{Listing, Seen};
-use node::sources::Sources;
-use node::state_machine::{Document, TextFields};
+use node::identities::Identities;
+use node::state_machine::Document;
 use std::collections::BTreeMap;
 
 const PATHS: [&str; 3] = ["letters/a", "letters/b", "letters/c"];
@@ -85,12 +85,11 @@ impl Folder {
         &self,
         model: &Model,
         texts: &[Document],
-        fields: &BTreeMap<DocumentId, TextFields>,
+        identities: &Identities,
     ) -> Result<(), String> {
-        let replaced = Sources::new(texts, fields).replaced();
         let current = texts
             .iter()
-            .filter(|text| PATHS.contains(&text.name.as_str()) && !replaced.contains_key(&text.id));
+            .filter(|text| PATHS.contains(&text.name.as_str()) && !identities.is_earlier(text.id));
         let mut room: Vec<(&str, Option<Version>)> =
             current.map(|text| (text.name.as_str(), model.version_of(text))).collect();
         room.sort_unstable();

@@ -14,6 +14,7 @@ use base::time::{Duration, Time};
 use folder::Folder;
 use model::{Model, Source};
 use node::api::{Reply, Request, RequestError};
+use node::identities::Identities;
 use node::state_machine::{Document, StateMachine};
 use node::{Input, RequestId};
 use simulation::checker::Violation;
@@ -229,9 +230,12 @@ impl Library {
         let state = machine.state();
         let texts: Vec<Document> = state.documents.values().cloned().collect();
         let fields = state.fields.all().iter().map(|(id, fields)| (*id, fields.clone())).collect();
-        self.model.check_read(&self.model.promises(), &texts, &fields).map_err(Violation::Workload)?;
+        let identities = Identities(machine.identities().clone());
+        self.model
+            .check_read(&self.model.promises(), &texts, &fields, &identities)
+            .map_err(Violation::Workload)?;
         self.model.check_nothing_erased(machine, self.may_evict).map_err(Violation::Workload)?;
-        self.folder.check_mirrored(&self.model, &texts, &fields).map_err(Violation::Workload)?;
+        self.folder.check_mirrored(&self.model, &texts, &identities).map_err(Violation::Workload)?;
         Ok(None)
     }
 }

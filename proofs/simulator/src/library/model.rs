@@ -2,7 +2,7 @@
 
 use base::ids::{DocumentId, Hash};
 use bytes::Bytes;
-use node::sources::Sources;
+use node::identities::Identities;
 use node::state_machine::{Document, StateMachine, TextFields};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -122,8 +122,8 @@ impl Model {
         promises: &Promises,
         texts: &[Document],
         fields: &BTreeMap<DocumentId, TextFields>,
+        identities: &Identities,
     ) -> Result<(), String> {
-        let replaced = Sources::new(texts, fields).replaced();
         let mut counted = BTreeMap::<Source, Vec<(u32, bool)>>::new();
         for text in texts {
             let Some(Version { source, number }) = self.version_of(text) else { continue };
@@ -133,7 +133,7 @@ impl Model {
             {
                 return Err(format!("a field that was typed for {mark} is on {source}"));
             }
-            if !replaced.contains_key(&text.id) {
+            if !identities.is_earlier(text.id) {
                 counted.entry(source).or_default().push((number, mark.is_some()));
             }
         }

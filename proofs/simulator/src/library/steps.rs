@@ -130,7 +130,7 @@ impl Step {
                 let options = JobOptions { mode: Mode::Whitespace, top: 1, verify: 1 };
                 Request::SubmitJob { job: Some(*job), documents: vec![*id], options, kind: JobKind::Words }
             }
-            Step::DeleteReport(id) => Request::DeleteDocumentOnly { document: *id },
+            Step::DeleteReport(id) => Request::DeleteTexts { ids: vec![*id], keeps_results: true },
             Step::OpenRound => edit(Edit::OpenRound { name: "week 1".to_owned(), key: RoundKey(1) }),
             Step::Read(promises) => {
                 *promises = model.promises();
@@ -180,16 +180,15 @@ impl Library {
                     self.model.marked(version.source);
                 }
             }
-            (Step::Read(promises), Reply::Texts { documents, fields, .. }) => {
-                self.model.check_read(&promises, &documents, &fields)?
+            (Step::Read(promises), Reply::Texts { documents, fields, identities, .. }) => {
+                self.model.check_read(&promises, &documents, &fields, &identities)?
             }
             (Step::Compare, Reply::Catalogue(Answer::Files { files, .. })) => {
                 return Ok(self.pass(&files.into_iter().collect()));
             }
-            (Step::FindFile(version), Reply::Texts { documents, fields, .. }) => {
-                let replaced = node::sources::Sources::new(&documents, &fields).replaced();
+            (Step::FindFile(version), Reply::Texts { documents, identities, .. }) => {
                 let text = documents.iter().find(|text| {
-                    self.model.version_of(text) == Some(version) && !replaced.contains_key(&text.id)
+                    self.model.version_of(text) == Some(version) && !identities.is_earlier(text.id)
                 });
                 return Ok(Vec::from_iter(text.map(|text| Step::Mark(text.id, version.source))));
             }

@@ -94,9 +94,13 @@ impl File {
 pub async fn import<C: Cluster>(
     cluster: C,
     cache: Arc<ColumnCache>,
-    table: NewTable,
+    mut table: NewTable,
     rows: &[Version],
 ) -> ServiceResult<Imported> {
+    // A deleted table stays out of its project until its file has other bytes.
+    if let Placement::Project { reading, .. } = &mut table.placement {
+        reading.content = Hash::of(format!("{rows:?}").as_bytes());
+    }
     read(Import::begin(cluster, cache, table).await?, rows).await
 }
 

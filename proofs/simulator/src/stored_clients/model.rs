@@ -202,6 +202,8 @@ pub struct Model {
     last_number: u32,
     /// The markers of the rows that the last read has not found.
     pub erased: Vec<String>,
+    /// The rows that were deleted from the project's table, and that its file still has. They must stay out.
+    pub withdrawn: Vec<Version>,
     pub checked: u64,
 }
 
@@ -239,6 +241,7 @@ impl Model {
         }
         self.ids.clear();
         self.notes.clear();
+        self.withdrawn.clear();
     }
 
     /// The owner begins a change of the state that it has just read.

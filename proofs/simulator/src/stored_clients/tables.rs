@@ -111,8 +111,9 @@ impl Client {
             let new_id = DocumentId::random(&mut self.room.rng());
             let table = seen.table.unwrap_or(new_id);
             if let Change::Import(rows) = &change {
+                let lines = [&rows[..], &self.withdrawn_lines(file, &seen.content)].concat();
                 let import =
-                    async |link| files::import(link, self.cache.clone(), file.table(new_id), rows).await;
+                    async |link| files::import(link, self.cache.clone(), file.table(new_id), &lines).await;
                 let ids = self.persist(import).await?.rows;
                 if ids.len() != rows.len() {
                     return Err(format!("an import of {} rows has reported {}", rows.len(), ids.len()));
@@ -123,8 +124,27 @@ impl Client {
                 self.persist(async |link| self.edit(&link, table, &seen.ids, &change).await).await?;
             }
             self.model.borrow_mut().acknowledge(file);
+
+            if let (File::Diary, Change::Delete(row)) = (file, change) {
+                self.model
+                    .borrow_mut()
+                    .withdrawn
+                    .extend(seen.content.counted().find(|counted| *counted == row));
+            }
         }
         Ok(())
+    }
+
+    /// A table forgets its withdrawn rows when it loses its last one.
+    fn withdrawn_lines(&self, file: File, content: &Content) -> Vec<Version> {
+        if file != File::Diary {
+            return Vec::new();
+        }
+        let withdrawn = &mut self.model.borrow_mut().withdrawn;
+        if content.stored().next().is_none() {
+            withdrawn.clear();
+        }
+        withdrawn.clone()
     }
 
     fn draw_change(&self, file: File, content: &Content) -> Change {

@@ -89,7 +89,7 @@ impl Cluster for Intercepted {
                 Err(request_error(ErrorCode::NotFound, "no member has this block", ""))
             });
         }
-        let is_commit = matches!(request, Request::FinishUpload { .. } | Request::DeleteDocumentOnly { .. });
+        let is_commit = matches!(request, Request::FinishUpload { .. } | Request::DeleteTexts { .. });
         match self.handler.borrow_mut().take_if(|_| is_commit) {
             Some(handler) => handler(self.link.clone(), request),
             None => Box::pin(self.link.send(request)),

@@ -2,8 +2,9 @@
 
 use crate::service::{StoredFile, StoredText};
 use api::{
-    AddedDocument, AddedFile, DeletedView, Figures, JobView, KeyChange, KeyEventView, KeyRow, MissingChunks,
-    ProgressView, RefusedFile, RoundState, Stage, StateView, Ttl, ValueView, WhyDeleted, WorkerView,
+    AddedDocument, AddedFile, DeletedView, DocumentView, Figures, JobView, KeyChange, KeyEventView, KeyRow,
+    MissingChunks, ProgressView, RefusedFile, RoundState, Stage, StateView, Ttl, ValueView, WhyDeleted,
+    WorkerView,
 };
 use base::limits;
 use node::api::{IncompleteView, KeyView};
@@ -28,7 +29,7 @@ pub fn added_text(text: &Document) -> AddedFile {
 /// `None` if no text was stored. The catalogue has the file's tables.
 pub fn added_file(file: &StoredFile, catalogue: &Catalogue) -> Option<AddedFile> {
     let added = |StoredText { document: text, notes, fields, is_unchanged, .. }: &StoredText| AddedDocument {
-        document: described(text, Some(&fields.iter().cloned().collect())),
+        document: DocumentView { fields: fields.clone(), ..document(text) },
         notes: notes.clone(),
         unchanged: *is_unchanged,
     };

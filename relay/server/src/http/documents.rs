@@ -23,10 +23,10 @@ use axum::response::{IntoResponse, Response};
 use base::ids::{DocumentId, Hash};
 use base::limits;
 use catalogue::identity::{InDoubt, Intent};
+use catalogue::migrate::is_own_field;
 use catalogue::{Reading, Rights};
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{ClusterView, ErrorCode};
-use node::sources::is_own_field;
 use node::state_machine::{Document, Retention, TextFields, check_fields};
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
@@ -366,12 +366,8 @@ pub async fn show(
     }
 
     let known = known?;
-    let fields = access.node.fields_of(document).await?;
-    let mut replaced_by = None;
-    if catalogue::reserved::has_successor(&fields) {
-        replaced_by = access.node.catalogue().await?.sources().replaced().remove(&document);
-    }
-    Ok(Json(DocumentView { incomplete, replaced_by, ..view::described(&known, Some(&fields)) }))
+    let (fields, identities) = access.node.descriptions(Some(document)).await?;
+    Ok(Json(DocumentView { incomplete, ..view::described(&known, &fields, &identities) }))
 }
 
 /// Rename a text

@@ -230,7 +230,7 @@ fn to_sse(happened: Event) -> Option<sse::Event> {
         Event::JobForgotten(id) => Some(event("forgotten", &Forgotten { job: id })),
         Event::Fields(texts) => Some(event("fields", &texts)),
         Event::Happened(happening) => Some(event("happened", &happening)),
-        Event::Cluster(_) | Event::Fatal(_) => None,
+        Event::Cluster(_) | Event::Identities(_) | Event::Fatal(_) => None,
     }
 }
 
@@ -265,9 +265,12 @@ pub async fn of_page(access: Access, State(state): State<Shared>, _: NoParameter
     let events = node.events();
     let documents = node.documents().await?.into_iter().map(|it| Event::DocumentAdded(Box::new(it)));
     let jobs = node.jobs().await?.into_iter().map(|job| Event::Job(Box::new(job)));
-    let fields = Event::Fields(node.fields().await?);
+    let (fields, identities) = node.descriptions(None).await?;
     let cluster = Event::Cluster(Box::new(node.cluster().await?));
-    let first: Vec<Event> = documents.chain(jobs).chain([fields, cluster]).collect();
+    let first: Vec<Event> = documents
+        .chain(jobs)
+        .chain([Event::Identities(identities), Event::Fields(fields), cluster])
+        .collect();
     let first = stream::iter(first).map(move |event| frame(Some(event), shows_passages));
     let pieces =
         first.chain(stream::unfold((node, events, shows_passages), next_frame)).map(Ok::<_, Infallible>);
@@ -289,7 +292,7 @@ async fn next_frame((node, mut events, shows_passages): Watched) -> Option<(Byte
     Some((frame(event, shows_passages), (node, events, shows_passages)))
 }
 
-/// Stands for a text's blocks, of which there may be many thousands, so that the page can tell copies from texts that only share a name.
+/// Stands for a text's blocks, of which there may be many thousands, so that the page can tell when a text has changed.
 /// It is keyed, because a plain hash would confirm a guess at the text.
 fn digest_of(blocks: &[BlockRef]) -> BlockRef {
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);

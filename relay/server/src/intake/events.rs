@@ -57,12 +57,19 @@ pub struct Rows {
 pub struct Extracted {
     pub origin: Origin,
     pub notes: Vec<String>,
-    /// The other columns, if the text is a table row.
+    /// Such as the sender of an e-mail.
     pub fields: Vec<(String, String)>,
     /// Those of a transcript, encoded.
     pub labels: Option<Bytes>,
-    /// Set if it was a hand-in of a downloaded room.
-    pub hand_in: Option<Box<DownloadedHandIn>>,
+    pub downloaded: Option<Box<Downloaded>>,
+}
+
+/// What a room knew of a text in its download. See [`texts::DownloadedText`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Downloaded {
+    pub hand_in: Option<DownloadedHandIn>,
+    pub table: Option<String>,
+    pub may_be_copy: bool,
 }
 
 /// Why a file was not read.
@@ -133,7 +140,13 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
             origin: origin(current, &about),
             notes: about.notes.iter().chain(&remarks).map(Remark::to_string).collect(),
             labels: about.labels(&remarks).map(|labels| labels.encode().into()),
-            hand_in: about.downloaded.and_then(|text| text.hand_in).map(hand_in).map(Box::new),
+            downloaded: about.downloaded.map(|text| {
+                Box::new(Downloaded {
+                    hand_in: text.hand_in.map(hand_in),
+                    table: text.table,
+                    may_be_copy: text.may_be_copy,
+                })
+            }),
             fields: about.fields,
         })),
         ReadEvent::Refused { name, why } => receive(Event::Refused { name, why: why.into() }),

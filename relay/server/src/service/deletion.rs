@@ -1,16 +1,14 @@
 //! Carries out the deletions that [`stored::deletion`] resolves.
 
-use super::{ServiceResult, unpack};
+use super::ServiceResult;
 use crate::driver::NodeHandle;
 use crate::long_work;
 use api::Deleted;
 use base::ids::DocumentId;
-use base::limits;
-use catalogue::{Answer, BATCH_MAX, Edit, Query, Rights};
-use futures_util::{StreamExt as _, stream};
-use node::api::{ErrorCode, RequestError};
-use node::sources::TABLE;
-use node::state_machine::Document;
+use catalogue::{Answer, Query};
+use node::api::{ErrorCode, Request, RequestError};
+use node::state_machine::{Document, Job, JobState};
+use std::collections::BTreeSet;
 use stored::deletion::Plan;
 use stored::tables::delete_rows;
 
@@ -27,18 +25,10 @@ impl NodeHandle {
             long_work::run(|| catalogue.deletion(selections))?;
         changed.iter().try_for_each(may_delete)?;
 
-        // The list of texts lacks those in the trash.
-        let mut trashed = self.other_versions(current.clone()).await?;
-        trashed.retain(|id| catalogue.any_text(*id).is_none());
-        for batch in trashed.chunks(BATCH_MAX) {
-            self.edit(Edit::Erase(batch.to_vec()), Rights::All).await?;
-        }
-
-        self.delete_each(earlier, keeps_results).await?;
+        self.delete_texts([earlier, current].concat(), keeps_results).await?;
         for (table, rows) in in_blocks {
             long_work::run_async(delete_rows(self, &self.columns(), table, &rows, keeps_results)).await?;
         }
-        self.delete_each(current, keeps_results).await?;
         Ok(report)
     }
 
@@ -51,33 +41,39 @@ impl NodeHandle {
     ) -> Result<(), E> {
         let text = self.any_text(id).await?;
         let is_alone = self.document(id).await.is_ok_and(|text| !text.is_table())
-            && !self.fields_of(id).await?.contains_key(TABLE)
-            && self.other_versions(vec![id]).await?.is_empty();
+            && self.read_catalogue(Query::EarlierVersions(id)).await? == Answer::Texts(Vec::new());
         if !is_alone {
             return self.delete_selected(&[id.to_string()], keeps_results, may_delete).await.map(drop);
         }
 
         may_delete(&text)?;
-        Ok(self.delete_one(id, keeps_results).await?)
+        Ok(self.delete_texts(vec![id], keeps_results).await?)
     }
 
-    async fn other_versions(&self, texts: Vec<DocumentId>) -> ServiceResult<Vec<DocumentId>> {
-        unpack!(self.read_catalogue(Query::OtherVersions(texts)).await?, Answer::Texts(versions) => versions)
-    }
+    /// Deletes texts, tables and rows in one commit. It cancels the counts of them that questions have started, since no client asked
+    /// for those. Any other running job is a conflict.
+    pub async fn delete_texts(&self, ids: Vec<DocumentId>, keeps_results: bool) -> ServiceResult<()> {
+        if ids.is_empty() {
+            return Ok(());
+        }
 
-    /// A text that somebody else has just deleted is no failure.
-    pub(super) async fn delete_each(&self, texts: Vec<DocumentId>, keeps_results: bool) -> ServiceResult<()> {
-        let deletions = stream::iter(texts).map(|text| self.delete_one(text, keeps_results));
-        let outcomes: Vec<ServiceResult<()>> =
-            deletions.buffer_unordered(limits::SMALL_TEXTS_MAX).collect().await;
-        outcomes
-            .into_iter()
-            .filter_map(Result::err)
-            .find(|error| error.code != ErrorCode::NotFound)
-            .map_or(Ok(()), Err)
-    }
+        let delete =
+            async || self.request(Request::DeleteTexts { ids: ids.clone(), keeps_results }).await.map(drop);
+        let conflict = match delete().await {
+            Err(error) if error.code == ErrorCode::Conflict => error,
+            deleted => return deleted,
+        };
 
-    async fn delete_one(&self, text: DocumentId, keeps_results: bool) -> ServiceResult<()> {
-        if keeps_results { self.delete_document_only(text).await } else { self.delete_document(text).await }
+        let doomed = BTreeSet::from_iter(ids.iter().copied());
+        let is_affected = |text: &DocumentId| doomed.range(rows::rows_of(*text)).next().is_some();
+        let mut jobs = self.jobs().await?;
+        jobs.retain(|job| job.state == JobState::Running && job.documents.iter().any(is_affected));
+        if !jobs.iter().all(Job::is_common) {
+            return Err(conflict);
+        }
+        for job in jobs {
+            self.cancel_job(job.id).await?;
+        }
+        delete().await
     }
 }

@@ -5,10 +5,9 @@ use crate::driver::NodeHandle;
 use crate::long_work;
 use api::OtherVersions;
 use base::ids::DocumentId;
-use catalogue::reserved::is_of_table;
 use catalogue::{Answer, BATCH_MAX, Edit, Query, Report, Rights, TrashPage};
 use node::api::{ErrorCode, Reply, Request};
-use node::state_machine::{JobState, TextFields};
+use node::state_machine::JobState;
 use std::collections::BTreeSet;
 use stored::tables;
 
@@ -75,23 +74,14 @@ impl NodeHandle {
         rights: Rights,
     ) -> ServiceResult<OtherVersions> {
         let listed = self.catalogue().await?;
-        let no_fields = TextFields::new();
-        let is_row = |id: &DocumentId| {
-            listed
-                .text(*id)
-                .is_some_and(|text| is_of_table(&text.name, listed.fields.get(id).unwrap_or(&no_fields)))
-        };
-        let (chosen, in_tables): (BTreeSet<_>, BTreeSet<_>) =
+        let (texts, in_tables): (Vec<_>, Vec<_>) =
             chosen.into_iter().partition(|id| listed.text(*id).is_some());
-        let (rows, texts): (Vec<DocumentId>, Vec<DocumentId>) = chosen.into_iter().partition(is_row);
+        let in_tables = BTreeSet::from_iter(in_tables);
 
         let mut versions = OtherVersions::default();
         if !in_tables.is_empty() {
             versions =
                 long_work::run_async(tables::make_current(self, &self.columns(), &in_tables, rights)).await?;
-        }
-        if !rows.is_empty() {
-            versions.append(self.replace_rows(&rows.into_iter().collect(), rights).await?);
         }
         for batch in texts.chunks(BATCH_MAX) {
             let Report { replaced, kept, .. } = self.edit(Edit::MakeCurrent(batch.to_vec()), rights).await?;

@@ -7,7 +7,6 @@ use crate::long_work;
 use base::ids::DocumentId;
 use base::paths::last_part;
 use node::api::{ErrorCode, Request, RequestError};
-use node::sources::TABLE;
 use node::state_machine::{Document, FIELDS_MAX, TextFields, check_fields};
 use questions::fields::{normalised, value_of};
 use questions::row_groups::Standing;
@@ -27,13 +26,11 @@ impl NodeHandle {
     ) -> Result<usize, E> {
         let catalogue = self.catalogue().await?;
         let mut fields = long_work::run(|| resolve(&catalogue, changes))?;
-        for (text, changes) in &mut fields {
-            make_space(catalogue.fields.get(text), changes);
-        }
         let texts: Vec<&Document> =
             catalogue.texts.iter().filter(|text| fields.contains_key(&text.id)).collect();
         texts.iter().copied().try_for_each(&may_describe)?;
-        let mut described = texts.len() - catalogue.sources().redundant(&texts, &BTreeSet::new()).len();
+        let mut described =
+            texts.len() - catalogue.identities.redundant(&texts, &catalogue.fields, &BTreeSet::new()).len();
 
         let tables = &catalogue.tables;
         let mut rows = vec![false; tables.rows.len()];
@@ -105,15 +102,6 @@ fn check_room(mut known: TextFields, changes: &TextFields) -> ServiceResult<()> 
     Ok(())
 }
 
-/// The user may have all of a text's fields, so the one with its table gives way.
-fn make_space(known: Option<&TextFields>, changes: &mut TextFields) {
-    let Some(known) = known.filter(|known| known.contains_key(TABLE)) else { return };
-    let added = changes.iter().filter(|(name, value)| !value.is_empty() && value_of(known, name).is_none());
-    if known.len() + added.count() > FIELDS_MAX {
-        changes.insert(TABLE.to_owned(), String::new());
-    }
-}
-
 /// Matches each name exactly, then as an id, then as a path. Copies that are not named get their original's fields.
 fn resolve(catalogue: &Catalogue, changes: Vec<(String, TextFields)>) -> ServiceResult<AllFields> {
     let list = &catalogue.tables.rows;
@@ -156,7 +144,7 @@ fn resolve(catalogue: &Catalogue, changes: Vec<(String, TextFields)>) -> Service
     if !missing.is_empty() {
         return Err(unknown(&names, &missing));
     }
-    for (copy, original) in catalogue.sources().copies_of(&originals) {
+    for (copy, original) in catalogue.identities.copies_of(&originals) {
         let fields = resolved[&original].clone();
         resolved.entry(copy).or_insert(fields);
     }
@@ -179,7 +167,7 @@ mod tests {
         fields: &AllFields,
         changes: Vec<(String, TextFields)>,
     ) -> ServiceResult<AllFields> {
-        resolve(&Catalogue::of_texts(texts.to_vec(), fields.clone()), changes)
+        resolve(&stored::samples::room_of(texts, fields), changes)
     }
 
     #[test]

@@ -2,24 +2,24 @@
 
 use super::imports::Groups;
 use super::placing::{Part, Placing, Target, tidy};
-use super::rows::Tables;
-use super::upload::{About, Placed};
+use super::upload::{About, Placed, Unplaced};
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{self, Event, Extracted, Extraction, Kind, Preview, Refusal, Rows, Task, Unreadable};
+use crate::intake::{
+    self, Cause, Event, Extracted, Extraction, Kind, Preview, Refusal, Rows, Task, Unreadable,
+};
 use crate::long_work;
 use api::OtherVersions;
 use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
 use catalogue::identity::Doubt;
-use catalogue::reserved::{is_of_table, is_own_field};
 use catalogue::{Answer, BATCH_MAX, Container, Edit, Fields, Origin, Placement, Query, Report, Upload};
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
-use node::sources::own_fields;
 use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fields};
+use rows::labels::Labeller;
 use std::collections::HashMap;
 use std::pin::{Pin, pin};
 use std::sync::OnceLock;
@@ -42,7 +42,7 @@ static PERMITS: Semaphore = Semaphore::const_new(limits::SMALL_TEXTS_MAX);
 pub struct StoredFile {
     /// An archive or a table can yield several.
     pub texts: Vec<StoredText>,
-    /// Those that are stored in groups, each with the number of the texts before it.
+    /// Each table comes with the number of the texts before it.
     pub tables: Vec<(usize, Imported)>,
     /// Files in an archive that cannot be read, by name.
     pub refused: Vec<(String, Unreadable)>,
@@ -58,34 +58,48 @@ pub struct StoredFile {
 pub struct StoredText {
     pub document: Document,
     pub notes: Vec<String>,
-    /// Its own fields. Those of a row begin with the other columns, in their order.
-    pub fields: Vec<(String, String)>,
+    pub fields: TextFields,
     /// The room had this text already.
     pub is_unchanged: bool,
-    /// Set if it belongs to a table, and so has no fields yet.
-    pub(super) row: Option<Part>,
 }
 
 /// A text, with what its commit has done.
 struct Taken(StoredText, Report);
 
+/// A text that was stored, or else its name and the reason.
+type Outcome = Result<Taken, (String, Unplaced)>;
+
 impl Taken {
-    fn new(placed: Placed, row: Option<Part>, read: Option<Extracted>) -> Taken {
+    fn new(placed: Placed, read: Option<Extracted>) -> Taken {
         let is_unchanged = placed.is_unchanged();
         let Placed { document, fields, report } = placed;
-        let own = own_fields(Some(&fields)).into_iter().collect();
-        let mut text = StoredText { document, notes: Vec::new(), fields: own, is_unchanged, row };
+        let mut text = StoredText { document, notes: Vec::new(), fields, is_unchanged };
 
-        if let Some(Extracted { origin, notes, fields, .. }) = read {
-            // Report the origin even if the cluster's level is too low to store it.
-            text.document.origin = Some(origin);
-            text.notes = notes;
-            if text.row.is_some() {
-                text.fields = fields;
+        if let Some(read) = read {
+            let kept = fitting_fields(&read);
+            let left_out: Vec<&str> = read
+                .fields
+                .iter()
+                .map(|(name, _)| name.as_str())
+                .filter(|name| !kept.contains_key(*name))
+                .collect();
+            text.notes = read.notes.clone();
+            if !left_out.is_empty() {
+                let names = some_of(left_out.into_iter());
+                text.notes.push(format!("these fields are too long or too many, and were left out: {names}"));
             }
+            text.document.origin = Some(read.origin);
         }
         text.notes.extend(api::notes_on_fields(&report.guessed_fields, &report.fields_left_behind));
         Taken(text, report)
+    }
+}
+
+pub(super) fn withdrawn() -> Unreadable {
+    Unreadable {
+        cause: Cause::Content,
+        message: "somebody has deleted it in the room, so it stays out".to_owned(),
+        hint: "delete the file too, or change it to let it count again".to_owned(),
     }
 }
 
@@ -97,10 +111,11 @@ impl StoredFile {
         }
     }
 
-    fn push(&mut self, outcome: Result<Taken, Doubt>) {
+    fn push(&mut self, outcome: Outcome) {
         let Taken(text, report) = match outcome {
             Ok(taken) => taken,
-            Err(doubt) => return self.doubts.push(doubt),
+            Err((_, Unplaced::InDoubt(doubt))) => return self.doubts.push(doubt),
+            Err((name, Unplaced::Withdrawn)) => return self.refused.push((name, withdrawn())),
         };
 
         self.texts.push(text);
@@ -121,15 +136,17 @@ pub struct NewFile {
 impl NewFile {
     /// Temporary texts replace nothing, and make no way for themselves.
     fn details(&self, upload: Upload) -> Option<(Upload, catalogue::Rights)> {
-        let is_needed =
-            self.retention == Retention::Keep || !upload.fields.is_empty() || upload.labels.is_some();
+        let is_needed = self.retention == Retention::Keep
+            || !upload.fields.is_empty()
+            || upload.labels.is_some()
+            || upload.table.is_some();
         is_needed.then_some((upload, self.placing.rights))
     }
 }
 
 impl NodeHandle {
     /// Stores a file's bytes as one text.
-    pub async fn store_unchanged<E: From<RequestError>>(
+    pub async fn store_unchanged<E: From<RequestError> + From<Unreadable>>(
         &self,
         file: NewFile,
         id: Option<DocumentId>,
@@ -140,7 +157,10 @@ impl NodeHandle {
         let placed = self.store_text(file.name.clone(), file.retention, id, content, about).await?;
 
         let mut taken = StoredFile::new(&file.placing);
-        taken.push(placed.map(|placed| Taken::new(placed, None, None)));
+        taken.push(placed.map(|placed| Taken::new(placed, None)).map_err(|why| (file.name.clone(), why)));
+        if let Some((_, why)) = taken.refused.pop() {
+            return Err(why.into());
+        }
         self.finish_file(&file, &mut taken).await?;
         Ok(taken)
     }
@@ -157,22 +177,23 @@ impl NodeHandle {
         content: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<StoredFile, E> {
         let _reader = self.take_reader()?;
-        let groups = self.groups_for(&file, &extraction).await?;
-        let in_groups = groups.is_some();
-        let by_row = extraction.options.column.as_ref().is_some_and(|column| column.by_row);
-        let tables = Tables::of(&file, &extraction).filter(|_| !(in_groups && by_row));
+        let column = extraction.options.column.as_ref();
+        let labeller = |by_row: bool| {
+            let column = column.filter(|column| column.by_row == by_row)?;
+            Some(Labeller::new(&file.name, extraction.sheet.as_deref(), &column.name))
+        };
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
         let mut storing = Storing {
             node: self,
             file: &file,
             id: &id,
-            tables,
-            groups,
+            columns: labeller(false),
+            groups: Groups::new(labeller(true)),
             names: HashMap::new(),
             events: intake::extract(
                 file.name.clone(),
                 source,
-                Task { extraction: extraction.with_groups(in_groups), preview: None },
+                Task { extraction: extraction.with_groups(true), preview: None },
             ),
             peeked: None,
             flight: FuturesOrdered::new(),
@@ -187,7 +208,7 @@ impl NodeHandle {
         while let Some(text) = storing.flight.next().await {
             text.into_iter().for_each(|text| storing.taken.push(text));
         }
-        let Storing { mut taken, tables, .. } = storing;
+        let mut taken = storing.taken;
         let is_in_doubt = !taken.doubts.is_empty();
         if stored.is_ok() && taken.texts.is_empty() && taken.tables.is_empty() && !is_in_doubt {
             let why = taken.refused.pop().map(|(_, why)| why);
@@ -195,11 +216,7 @@ impl NodeHandle {
                 .unwrap_or_else(|| Refusal::damaged("archive", "there is no text in it").into())
                 .into());
         } else if stored.is_ok() {
-            let finishing = async {
-                self.describe_rows(&file, &mut taken, tables).await?;
-                self.finish_file(&file, &mut taken).await
-            };
-            stored = long_work::run_async(finishing).await.map_err(E::from);
+            stored = long_work::run_async(self.finish_file(&file, &mut taken)).await.map_err(E::from);
         }
 
         // The id of a deleted document cannot be reused. Another request may have been given a replacement as its own unchanged text.
@@ -208,7 +225,7 @@ impl NodeHandle {
             let tables = taken.tables.iter().filter(|(_, table)| !table.is_unchanged);
             let added = added.chain(tables.map(|(_, table)| table.table));
             // Best effort: any leftovers appear in the document list.
-            let _stay = self.delete_each(added.collect(), false).await;
+            let _stay = self.delete_texts(added.collect(), false).await;
         }
         stored.map(|()| taken)
     }
@@ -274,17 +291,16 @@ pub(super) async fn feed<E>(
     Ok(())
 }
 
-type Sending<'a> = Pin<Box<dyn Future<Output = ServiceResult<Result<Taken, Doubt>>> + Send + 'a>>;
+type Sending<'a> = Pin<Box<dyn Future<Output = ServiceResult<Outcome>> + Send + 'a>>;
 
 /// The state of storing one file's texts.
 struct Storing<'a, I> {
     node: &'a NodeHandle,
     file: &'a NewFile,
     id: &'a I,
-    /// Set if a column is read.
-    tables: Option<Tables>,
-    /// Set unless its rows have to be stored one by one.
-    groups: Option<Groups>,
+    /// Set if a whole column is read as one text.
+    columns: Option<Labeller>,
+    groups: Groups,
     /// How many texts have had each name.
     names: HashMap<String, usize>,
     events: mpsc::Receiver<Event>,
@@ -334,20 +350,19 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
 
     async fn take<E: From<RequestError> + From<Unreadable>>(&mut self, name: String) -> Result<(), E> {
         let seen = self.names.entry(name.clone()).or_default();
-        let part = Part { container: Container::of(&self.file.name, &name), namesakes: *seen, name };
+        let table = self.columns.as_mut().map(|columns| columns.of(&name));
+        let part = Part { container: Container::of(&self.file.name, &name), namesakes: *seen, name, table };
         *seen += 1;
         // A text must find its namesake stored, or it would be replaced by it.
-        if part.namesakes > 0 && self.tables.is_none() {
+        if part.namesakes > 0 {
             self.drain().await?;
         }
 
         let number =
             self.taken.texts.len() + self.taken.tables.len() + self.taken.doubts.len() + self.flight.len();
-        if self.groups.is_some() {
-            match self.next().await? {
-                Some(Event::Rows(first)) => return self.take_table(part, number, first).await,
-                other => self.peeked = other,
-            }
+        match self.next().await? {
+            Some(Event::Rows(first)) => return self.take_table(part, number, first).await,
+            other => self.peeked = other,
         }
 
         let (mut begun, mut bytes) = (Vec::new(), 0);
@@ -401,22 +416,16 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
             )
         });
         let text = futures_util::stream::iter(begun.into_iter().map(Ok)).chain(rest);
-        let (file, has_column) = (self.file, self.tables.is_some());
-        let describe = || match about.get() {
-            Some(read) if !is_row(has_column, &part, read) => file.about(&part, read),
-            read => file.about_unknown(&part, read),
-        };
+        let file = self.file;
+        let describe =
+            || about.get().map_or_else(|| file.about_unread(&part), |read| file.about(&part, read));
         match self.node.store_text(part.name.clone(), file.retention, (self.id)(number), text, describe).await
         {
-            Ok(Ok(placed)) => {
-                let id = placed.document.id;
-                let read = about.into_inner().ok_or_else(unexpected_reply)?;
-                self.taken.push(Ok(taken(placed, has_column, part, read)));
-                if self.taken.texts.len() == 1 {
-                    self.node.begin_rows(id, &mut self.tables).await?;
-                }
-            }
-            Ok(Err(doubt)) | Err(End::InDoubt(doubt)) => self.taken.doubts.push(doubt),
+            Ok(Ok(placed)) => self
+                .taken
+                .push(Ok(Taken::new(placed, Some(about.into_inner().ok_or_else(unexpected_reply)?)))),
+            Ok(Err(why)) => self.taken.push(Err((part.name, why))),
+            Err(End::InDoubt(doubt)) => self.taken.doubts.push(doubt),
             Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
             Err(End::Failed(why)) => return Err(why.into()),
             Err(End::Request(error)) => return Err(error.into()),
@@ -431,13 +440,12 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         first: Rows,
     ) -> Result<(), E> {
         self.drain().await?;
-        let Some(groups) = &mut self.groups else { return Err(unexpected_reply().into()) };
-        let table = groups.table(self.file, &part, (self.id)(number), &first)?;
+        let table = self.groups.table(self.file, &part, (self.id)(number), &first)?;
 
         let pattern = self.file.placing.name_fields.as_ref();
         match long_work::run_async(self.node.import(table, pattern, first, &mut self.events)).await {
             Ok(table) => {
-                self.groups.iter_mut().for_each(|groups| groups.arrived.push(table.table));
+                self.groups.arrived.push(table.table);
                 self.taken.trashed += table.trashed;
                 self.taken.versions.iter_mut().for_each(|versions| versions.append(table.versions.clone()));
                 self.taken.tables.push((self.taken.texts.len(), table));
@@ -451,57 +459,31 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
     }
 
     fn send(&mut self, id: Option<DocumentId>, part: Part, text: Vec<Bytes>, read: Extracted) {
-        let (node, file, has_column) = (self.node, self.file, self.tables.is_some());
+        let (node, file) = (self.node, self.file);
         self.flight.push_back(Box::pin(async move {
             let _permit = PERMITS.acquire().await;
             let text = futures_util::stream::iter(text.into_iter().map(ServiceResult::Ok));
-            let describe = || match is_row(has_column, &part, &read) {
-                true => About { origin: Some(read.origin.clone()), details: None },
-                false => file.about(&part, &read),
-            };
-            let placed = node.store_text(part.name.clone(), file.retention, id, text, describe).await?;
-            Ok(placed.map(|placed| taken(placed, has_column, part, read)))
+            let placed = node
+                .store_text(part.name.clone(), file.retention, id, text, || file.about(&part, &read))
+                .await?;
+            Ok(placed.map(|placed| Taken::new(placed, Some(read))).map_err(|why| (part.name, why)))
         }));
     }
 }
 
-/// A room's download can have rows too.
-fn is_row(has_column: bool, part: &Part, read: &Extracted) -> bool {
-    has_column || part.is_inner() && is_of_table(&part.name, &read.fields.iter().cloned().collect())
-}
-
-fn taken(placed: Placed, has_column: bool, part: Part, mut read: Extracted) -> Taken {
-    if is_row(has_column, &part, &read) {
-        return Taken::new(placed, Some(part), Some(read));
-    }
-
-    let kept = fitting_fields(&read);
-    let left_out = read.fields.iter().map(|(name, _)| name.as_str());
-    let left_out: Vec<&str> =
-        left_out.filter(|name| is_own_field(name) && !kept.contains_key(*name)).collect();
-    if !left_out.is_empty() {
-        read.notes.push(format!(
-            "these fields are too long or too many, and were left out: {}",
-            some_of(left_out.into_iter())
-        ));
-    }
-    Taken::new(placed, None, Some(read))
-}
-
 /// Those of the fields that a file has for its text which a room can store.
 fn fitting_fields(read: &Extracted) -> TextFields {
-    let fits = |(name, value): &&(String, String)| {
-        is_own_field(name) && check_fields(&[(name.clone(), value.clone())].into()).is_ok()
-    };
+    let fits =
+        |(name, value): &&(String, String)| check_fields(&[(name.clone(), value.clone())].into()).is_ok();
     read.fields.iter().filter(fits).take(FIELDS_MAX).cloned().collect()
 }
 
 impl NewFile {
-    /// Until a text is known to be no row, it is described only by its size and by whose it is.
-    fn about_unknown(&self, part: &Part, read: Option<&Extracted>) -> About {
+    /// While a text is being read, it is described only by its size and by whose it is.
+    fn about_unread(&self, part: &Part) -> About {
         let mut upload = Upload::new(Placement::ALONE, Fields::new());
         upload.bytes = self.placing.bytes_of(part);
-        About { origin: read.map(|read| read.origin.clone()), details: self.details(upload) }
+        About { origin: None, details: self.details(upload) }
     }
 
     fn about(&self, part: &Part, read: &Extracted) -> About {
@@ -509,8 +491,12 @@ impl NewFile {
         let origin = if read.origin.kind == Kind::Plain.as_str() { Origin::Unknown } else { Origin::Read };
         let mut upload = self.placing.upload(part, origin.of(tidy(fitting_fields(read))));
         upload.labels.clone_from(&read.labels);
-        if let Some(hand_in) = read.hand_in.as_deref() {
-            upload.restore_hand_in(hand_in.clone(), self.placing.rights);
+        if let Some(known) = &read.downloaded {
+            upload.table.clone_from(&known.table);
+            upload.restore_source(&part.name, part.namesakes, known.may_be_copy);
+            if let Some(hand_in) = known.hand_in.clone() {
+                upload.restore_hand_in(hand_in, self.placing.rights);
+            }
         }
         About { origin: Some(read.origin.clone()), details: self.details(upload) }
     }

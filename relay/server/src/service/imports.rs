@@ -1,32 +1,35 @@
 //! Stores the tables of an uploaded file in row groups.
 
-use super::files::{End, NewFile};
+use super::files::{End, NewFile, withdrawn};
 use super::placing::Part;
 use super::{ServiceResult, defect, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{Event, Extraction, Rows};
+use crate::intake::{Event, Rows};
 use base::ids::DocumentId;
 use base::limits;
 use catalogue::{Origin, Placement, Upload};
 use local::NamePattern;
-use node::sources::TableNames;
 use node::state_machine::TextFields;
 use questions::fields::is_same_field;
+use rows::labels::Labeller;
 use rows::{Column, Columns, NewGroup};
-use stored::tables::{FromDownload, Import, Imported, NewTable, has_single_rows};
+use stored::tables::{FromDownload, Import, Imported, NewTable};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 /// Describes the tables of a file.
-#[derive(Default)]
 pub(super) struct Groups {
     /// Labels the tables of which a column is read by rows.
-    names: Option<TableNames>,
+    names: Option<Labeller>,
     /// The tables that stand for those of the file so far.
     pub arrived: Vec<DocumentId>,
 }
 
 impl Groups {
+    pub fn new(names: Option<Labeller>) -> Groups {
+        Groups { names, arrived: Vec::new() }
+    }
+
     pub fn table(
         &mut self,
         file: &NewFile,
@@ -69,24 +72,6 @@ impl Groups {
 }
 
 impl NodeHandle {
-    /// `None` if a file is read by rows, and those cannot be stored in groups.
-    pub(super) async fn groups_for(
-        &self,
-        file: &NewFile,
-        extraction: &Extraction,
-    ) -> ServiceResult<Option<Groups>> {
-        let Some(column) = extraction.options.column.as_ref().filter(|column| column.by_row) else {
-            return Ok(Some(Groups::default()));
-        };
-        let names = TableNames::new(&file.name, extraction.sheet.as_deref(), &column.name);
-
-        let catalogue = self.catalogue().await?;
-        if has_single_rows(&catalogue, &file.name, names.first()) {
-            return Ok(None);
-        }
-        Ok(Some(Groups { names: Some(names), arrived: Vec::new() }))
-    }
-
     /// Stores the table that begins with the `first` rows. The `pattern` reads fields from their names.
     pub(super) async fn import(
         &self,
@@ -111,6 +96,9 @@ impl NodeHandle {
                 Some(Event::Text(_)) => {}
                 Some(Event::End(read)) => {
                     let mut imported = import.finish(read.origin).await?.map_err(End::InDoubt)?;
+                    if imported.is_withdrawn {
+                        return Err(End::Refused(name, withdrawn()));
+                    }
                     imported.notes.splice(..0, read.notes);
                     return Ok(imported);
                 }

@@ -5,7 +5,7 @@ use crate::driver::NodeHandle;
 use crate::long_work;
 use base::ids::{DocumentId, JobId};
 use node::api::{Reply, Request};
-use node::state_machine::TextFields;
+use node::identities::Identities;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -82,17 +82,9 @@ impl CatalogueCache {
 }
 
 impl NodeHandle {
-    /// The fields of all texts.
-    pub async fn fields(&self) -> ServiceResult<AllFields> {
-        self.list_fields(None).await
-    }
-
-    pub async fn fields_of(&self, document: DocumentId) -> ServiceResult<TextFields> {
-        Ok(self.list_fields(Some(document)).await?.remove(&document).unwrap_or_default())
-    }
-
-    async fn list_fields(&self, document: Option<DocumentId>) -> ServiceResult<AllFields> {
-        unpack!(self.request(Request::ListFields { document }).await?, Reply::Fields(fields) => fields)
+    /// The fields and the identities of one text, or else of all.
+    pub async fn descriptions(&self, document: Option<DocumentId>) -> ServiceResult<(AllFields, Identities)> {
+        unpack!(self.request(Request::ListFields { document }).await?, Reply::Fields(fields, identities) => (fields, identities))
     }
 
     /// Has every change that was acknowledged before the call.

@@ -16,7 +16,6 @@ mod placing;
 mod report;
 mod requests;
 mod rounds;
-mod rows;
 mod sides;
 mod table;
 mod tables;

@@ -38,6 +38,8 @@ pub(super) struct Part {
     pub container: Container,
     /// How many earlier texts of the file have its name.
     pub namesakes: usize,
+    /// The label of its table, if it is a whole column.
+    pub table: Option<String>,
 }
 
 impl Target {
@@ -68,6 +70,7 @@ impl Placing {
         Upload {
             container: part.container,
             bytes: self.bytes_of(part),
+            table: part.table.clone(),
             ..Upload::new(self.placement(part), fields)
         }
     }
@@ -75,13 +78,6 @@ impl Placing {
     /// The size of an archive says little about one of its texts.
     pub(super) fn bytes_of(&self, part: &Part) -> Option<u64> {
         self.bytes.filter(|_| !part.is_inner())
-    }
-
-    /// The values that a text gets from the request.
-    pub(super) fn given_fields(&self, part: &Part) -> TextFields {
-        let mut fields = self.read_fields(part);
-        fields.extend(self.fields.clone());
-        fields
     }
 
     fn read_fields(&self, part: &Part) -> TextFields {
@@ -128,7 +124,7 @@ impl Placing {
 impl Part {
     /// A file's only text.
     pub fn whole(name: String) -> Part {
-        Part { name, container: Container::None, namesakes: 0 }
+        Part { name, container: Container::None, namesakes: 0, table: None }
     }
 
     /// Whether it has another name than the file.

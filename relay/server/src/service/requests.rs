@@ -5,7 +5,7 @@ use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId, NodeId};
 use bytes::Bytes;
 use node::api::{ClusterView, ErrorCode, MemberAnswer, Reply, Request};
-use node::state_machine::{Action, BlockRef, Document, Job, JobKind, JobOptions, JobState, MemberPolicy};
+use node::state_machine::{Action, BlockRef, Document, Job, JobKind, JobOptions, MemberPolicy};
 use raft::Index;
 
 impl NodeHandle {
@@ -63,37 +63,6 @@ impl NodeHandle {
 
     pub async fn rename_document(&self, document: DocumentId, name: &str) -> ServiceResult<()> {
         self.request(Request::RenameDocument { document, name: name.to_owned() }).await.map(drop)
-    }
-
-    /// Deletes a text, and the results that were counted from it.
-    pub async fn delete_document(&self, document: DocumentId) -> ServiceResult<()> {
-        self.delete(document, Request::DeleteDocument { document }).await
-    }
-
-    /// Deletes a text, and keeps its results.
-    pub async fn delete_document_only(&self, document: DocumentId) -> ServiceResult<()> {
-        self.delete(document, Request::DeleteDocumentOnly { document }).await
-    }
-
-    /// Cancels the counts of the text that questions have started, since no client asked for them. Any other running job is a conflict.
-    async fn delete(&self, document: DocumentId, request: Request) -> ServiceResult<()> {
-        let delete = async || self.request(request.clone()).await.map(drop);
-        let conflict = match delete().await {
-            Err(error) if error.code == ErrorCode::Conflict => error,
-            deleted => return deleted,
-        };
-        let mut jobs = self.jobs().await?;
-        jobs.retain(|job| {
-            job.state == JobState::Running
-                && job.documents.iter().any(|id| rows::rows_of(document).contains(id))
-        });
-        if !jobs.iter().all(Job::is_common) {
-            return Err(conflict);
-        }
-        for job in jobs {
-            self.cancel_job(job.id).await?;
-        }
-        delete().await
     }
 
     /// A block of a text or of a table, verified.

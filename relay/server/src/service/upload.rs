@@ -33,6 +33,14 @@ pub(crate) struct Placed {
     pub report: Report,
 }
 
+/// Why a text was not stored.
+#[derive(Debug)]
+pub(crate) enum Unplaced {
+    InDoubt(Doubt),
+    /// A person has deleted it from its project.
+    Withdrawn,
+}
+
 impl Placed {
     pub fn is_unchanged(&self) -> bool {
         matches!(self.report.upload, Some((_, Fate::Unchanged)))
@@ -61,7 +69,7 @@ impl NodeHandle {
         id: Option<DocumentId>,
         text: impl Stream<Item = Result<Bytes, E>>,
         about: impl Fn() -> About,
-    ) -> Result<Result<Placed, Doubt>, E> {
+    ) -> Result<Result<Placed, Unplaced>, E> {
         let open = Request::OpenUpload { name, retention, document: id };
         store(limits::UPLOAD_KEEP_INTERVAL, self, open, text, about).await
     }
@@ -73,7 +81,7 @@ async fn store<E: From<RequestError>>(
     open: Request,
     text: impl Stream<Item = Result<Bytes, E>>,
     about: impl Fn() -> About,
-) -> Result<Result<Placed, Doubt>, E> {
+) -> Result<Result<Placed, Unplaced>, E> {
     let Reply::UploadOpened { upload } = node.request(open).await? else {
         return Err(unexpected_reply().into());
     };
@@ -129,7 +137,8 @@ async fn store<E: From<RequestError>>(
         Reply::Document(document) => {
             Ok(Ok(Placed { document: *document, fields: TextFields::new(), report: Report::default() }))
         }
-        Reply::InDoubt(doubt) => Ok(Err(doubt)),
+        Reply::InDoubt(doubt) => Ok(Err(Unplaced::InDoubt(doubt))),
+        Reply::Edited(report) if report.is_withdrawn => Ok(Err(Unplaced::Withdrawn)),
         _ => Err(unexpected_reply().into()),
     }
 }

@@ -327,3 +327,24 @@ async fn a_project_equals_its_folder_after_random_edits_renames_deletions_and_re
     }
     folder.see_local_word_list().await;
 }
+
+#[tokio::test]
+async fn a_deleted_row_and_a_deleted_table_stay_out_while_their_files_have_them() {
+    let user = User::new();
+    let folder = Folder { user: &user, name: "survey" };
+    let table = "id,text\nP1,first\nP2,withdrawn\n";
+    folder.write("a.csv", table);
+    folder.write("b.csv", "id,text\nQ1,other\n");
+    let open = ["open", "--no-browser", "--project", "survey", "--column=text", "--rows"];
+    let mut project = user.start(&open, "Ctrl-C").await;
+    let row = |id: &str| json!([id, { "id": id }]);
+    folder.see_texts(json!([row("P1"), row("P2"), row("Q1")])).await;
+
+    folder.json(&["documents", "rm", "id=P2", "b.csv", "--room", "survey"]).await.unwrap();
+    folder.write("a.csv", &format!("{table}P3,third\n"));
+    folder.see_texts(json!([row("P1"), row("P3")])).await;
+    project.logged("that the table stays out", |line| line.find("so it stays out")).await;
+
+    folder.write("a.csv", "id,text\nP1,first\nP2,rewritten\n");
+    folder.see_texts(json!([row("P1"), row("P2")])).await;
+}

@@ -49,7 +49,7 @@ async fn equal_rows_of_two_tables_both_count_but_a_table_counts_once() {
 }
 
 #[tokio::test]
-async fn the_equal_rows_of_two_kept_exports_count_once() {
+async fn all_rows_of_two_kept_exports_count_and_those_of_a_copy_once() {
     let room = Room::start().await;
     let rows: String = (1..=4).map(|id| format!("{id},2024,Good\n")).collect();
     room.add("export-1.csv", &format!("id,year,text\n{rows}"), &ROWS).await;
@@ -59,7 +59,10 @@ async fn the_equal_rows_of_two_kept_exports_count_once() {
         &[ROWS[0], ROWS[1], "--keep-both"],
     )
     .await;
-    assert_eq!(room.by_year("good").await[0], json!([5]));
+    assert_eq!(room.by_year("good").await[0], json!([9]));
+
+    room.add("export-1.csv", &format!("id,year,text\n{rows}"), &[ROWS[0], ROWS[1], "--keep-both"]).await;
+    assert_eq!(room.by_year("good").await[0], json!([9]));
 }
 
 #[tokio::test]

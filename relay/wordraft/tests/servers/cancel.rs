@@ -161,9 +161,9 @@ async fn deleting_a_text_cancels_the_count_of_a_question_but_no_other() {
     let implicit = Job::common_id(&[text].into(), options.mode, JobKind::Words);
     node.submit_job(Some(implicit), vec![text], options, JobKind::Words).await.unwrap();
     let explicit = submit(&node, &[text]).await;
-    assert_eq!(node.delete_document(text).await.unwrap_err().code, ErrorCode::Conflict);
+    assert_eq!(node.delete_texts(vec![text], false).await.unwrap_err().code, ErrorCode::Conflict);
     assert_eq!(node.job(implicit).await.unwrap().state, JobState::Running);
     node.cancel_job(explicit).await.unwrap();
-    node.delete_document(text).await.unwrap();
+    node.delete_texts(vec![text], false).await.unwrap();
     assert!(matches!(node.job(implicit).await.unwrap().state, JobState::Cancelled { .. }));
 }

@@ -38,6 +38,8 @@ struct Candidate<'a> {
     text: Text<'a>,
     fields: Fields,
     is_stored: bool,
+    /// The label of the table from which it was read.
+    table: Option<&'a str>,
 }
 
 impl<'a> Planner<'a> {
@@ -53,16 +55,26 @@ impl<'a> Planner<'a> {
     }
 
     /// Plans the commit that goes with a new `text`. Its report says whether the text is to be added.
-    pub fn upload(mut self, text: Text<'a>, upload: &Upload) -> Result<Plan, Refusal> {
+    pub fn upload(mut self, text: Text<'a>, upload: &'a Upload) -> Result<Plan, Refusal> {
         let fields = self.spelt(&upload.fields);
-        let new = Candidate { text, fields, is_stored: self.texts.text(text.id).is_some() };
+        let new = Candidate {
+            text,
+            fields,
+            is_stored: self.texts.text(text.id).is_some(),
+            table: upload.table.as_deref(),
+        };
         let container = upload.container;
         let stands = match &upload.placement {
-            Placement::Table(version) => return self.table(new, version),
+            Placement::Table(version) => return self.table(new, version, upload),
             Placement::Nowhere => return Ok(self.finish()),
             _ if text.is_temporary => self.replace(&new, Vec::new()),
             Placement::File { file, intent } => self.place_file(&new, *file, *intent, container)?,
-            Placement::Project { reading, part } => self.replace_part(&new, reading, part, container)?,
+            Placement::Project { reading, part } => {
+                match self.replace_part(&new, reading, part, container)? {
+                    Some(stands) => stands,
+                    None => return Ok(self.finish()),
+                }
+            }
             Placement::HandIn { round, pupil } => self.hand_in(&new, *round, pupil)?,
             Placement::DownloadedHandIn(origin) => self.restore_hand_in(&new, origin)?,
         };
@@ -75,6 +87,15 @@ impl<'a> Planner<'a> {
                     && self.text(stands).is_some_and(|stored| self.rights.cover(&stored)))
         {
             self.steps.push(Step::Label { text: stands, labels: labels.clone() });
+        }
+
+        // The file of a project may have been renamed.
+        if let Some(label) = new.table.filter(|label| self.catalogue.label_of(stands) != Some(label))
+            && (stands == text.id || matches!(upload.placement, Placement::Project { .. }))
+        {
+            // An old download has each row as a text, also those of the room's own tables.
+            let is_uncompared = container == Container::Download && self.catalogue.tables().next().is_some();
+            self.steps.push(Step::FromTable { text: stands, label: label.to_owned(), is_uncompared });
         }
 
         let fate = if stands == text.id { Fate::Added } else { Fate::Unchanged };
@@ -105,6 +126,7 @@ impl<'a> Planner<'a> {
             Edit::ReturnFiles(paths) => self.steps.extend(paths.iter().cloned().map(Step::FileReturned)),
             Edit::Adopt { reading, texts } => self.adopt(reading, texts),
             Edit::FinishFile(reading) => self.push_removal(Step::FileRead(reading.clone()))?,
+            Edit::RecordComparisons(found) => self.steps.push(Step::Compared(found.clone())),
         }
         Ok(self.finish())
     }
@@ -152,7 +174,7 @@ impl<'a> Planner<'a> {
     /// The permanent texts with this key, apart from the candidate itself.
     fn indexed(&mut self, key: IndexKey, new: &Candidate<'_>) -> Vec<Text<'a>> {
         self.expect(Lookup::Indexed(key));
-        let ids = self.texts.indexed(key).into_iter().filter(|id| *id != new.text.id);
+        let ids = self.texts.indexed(key, usize::MAX).into_iter().filter(|id| *id != new.text.id);
         ids.filter_map(|id| self.text(id)).filter(|text| !text.is_temporary).collect()
     }
 

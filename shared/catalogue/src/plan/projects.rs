@@ -4,10 +4,10 @@ use super::{Candidate, Planner};
 use crate::commit::Lookup;
 use crate::fields::Inheritance;
 use crate::records::{Folder, Place, Reading, Why};
-use crate::reserved::has_successor;
 use crate::texts::digest;
+use crate::withdrawal::digest_of_text;
 use crate::{Container, EARLIER_VERSIONS_MAX, Move, Origin, Refusal, Step, Text};
-use base::ids::DocumentId;
+use base::ids::{DocumentId, Hash};
 
 impl<'a> Planner<'a> {
     pub(super) fn follow(&mut self, folder: Folder) -> Result<(), Refusal> {
@@ -20,15 +20,21 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
+    /// Returns the text that stands for the candidate, or `None` if that was withdrawn.
     pub(super) fn replace_part(
         &mut self,
         new: &Candidate<'a>,
         reading: &Reading,
         name: &str,
         container: Container,
-    ) -> Result<DocumentId, Refusal> {
+    ) -> Result<Option<DocumentId>, Refusal> {
         self.check_manages()?;
         let (part, mut rivals) = self.find_part(new, reading, name, container);
+
+        let has_equal = rivals.iter().any(|old| old.content == new.text.content);
+        if !has_equal && self.stays_out(digest_of_text(&new.text, &reading.place_of(&part))) {
+            return Ok(None);
+        }
 
         // The file was read by rows before. That table goes to the trash once the file has been read.
         rivals.retain(|old| self.catalogue.table(old.id).is_none());
@@ -61,7 +67,14 @@ impl<'a> Planner<'a> {
 
         versions.retain(|version| *version != stands);
         self.trim(&versions);
-        Ok(stands)
+        Ok(Some(stands))
+    }
+
+    /// Whether a person has deleted what has this digest. The report then says so.
+    pub(super) fn stays_out(&mut self, digest: Hash) -> bool {
+        self.expect(Lookup::Withdrawn(digest));
+        self.report.is_withdrawn = self.catalogue.withdrawn.contains_key(&digest);
+        self.report.is_withdrawn
     }
 
     /// The candidate's place in its file, and the texts that are there. Where a name is not unique, only an equal text is the same one.
@@ -135,16 +148,12 @@ impl<'a> Planner<'a> {
         self.push_removal(Step::FilesMoved(paths))
     }
 
-    /// Texts that no longer exist are skipped. The earlier versions of rows belong to no source, and go to the trash.
+    /// Texts that no longer exist are skipped.
     pub(super) fn adopt(&mut self, reading: &Reading, texts: &[DocumentId]) {
         for id in texts {
             let Some(text) = self.text(*id).filter(|_| self.catalogue.why_trashed(*id).is_none()) else {
                 continue;
             };
-            if has_successor(text.values) && self.catalogue.is_current(*id) {
-                let _is_in_use = self.push_removal(Step::Trash { text: *id, why: Why::OldVersion });
-                continue;
-            }
 
             // It may have been renamed.
             let part = match self.catalogue.place_of(*id) {

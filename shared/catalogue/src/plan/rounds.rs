@@ -3,9 +3,8 @@
 use super::{Candidate, Planner};
 use crate::fields::{is_same_name, named};
 use crate::records::{Place, Pupil, Round, RoundKey, RoundState};
-use crate::reserved::{AUTHOR, ROUND};
 use crate::texts::digest;
-use crate::{DownloadedHandIn, Field, Origin, ROUND_NAME_MAX, ROUNDS_MAX, Refusal, Step};
+use crate::{AUTHOR, DownloadedHandIn, Field, Origin, ROUND, ROUND_NAME_MAX, ROUNDS_MAX, Refusal, Step};
 use base::ids::DocumentId;
 
 /// The key of a round that a download has restored. It differs from the original's, so no old link opens that round.

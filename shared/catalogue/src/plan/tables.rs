@@ -2,11 +2,17 @@
 
 use super::{Candidate, Plan, Planner};
 use crate::fields::Inheritance;
-use crate::{Fate, Home, Refusal, Step, TableVersion};
+use crate::withdrawal::digest_of_table;
+use crate::{Fate, Home, Refusal, Step, TableVersion, Upload};
 use base::ids::{DocumentId, Hash};
 
 impl<'a> Planner<'a> {
-    pub(super) fn table(mut self, new: Candidate<'a>, version: &TableVersion) -> Result<Plan, Refusal> {
+    pub(super) fn table(
+        mut self,
+        new: Candidate<'a>,
+        version: &TableVersion,
+        upload: &Upload,
+    ) -> Result<Plan, Refusal> {
         let text = version.table;
         let known = self.text(text);
         let manifest = self.catalogue.table(text).map(|table| table.manifest);
@@ -27,13 +33,26 @@ impl<'a> Planner<'a> {
             return Ok(self.finish());
         }
 
+        if let Some(Home::Project { reading, part }) = &version.home
+            && known.is_none()
+            && self.stays_out(digest_of_table(reading.content, part))
+        {
+            return Ok(self.finish());
+        }
+
         self.report.upload = Some((text, Fate::Added));
+        if upload.copied_rows != self.catalogue.copied_rows(text) {
+            self.steps.push(Step::CopiedRows { table: text, rows: upload.copied_rows.clone() });
+        }
+        if !upload.former_rows.is_empty() {
+            self.check_manages()?;
+            self.push_removal(Step::TrashRows(upload.former_rows.clone()))?;
+        }
+
         let Some(home) = &version.home else { return Ok(self.finish()) };
         match home {
             Home::File { file, compared } => {
-                if let Some(compared) = compared {
-                    self.check_no_rival_has_appeared(&new, *file, compared)?;
-                }
+                self.check_no_rival_has_appeared(&new, *file, compared)?;
                 self.record_file(text, *file);
             }
             Home::Project { reading, part } => {
@@ -45,7 +64,7 @@ impl<'a> Planner<'a> {
             self.steps.push(Step::Rename { text, name: new.text.name.to_owned() });
         }
 
-        let earlier = known.map(|known| self.catalogue.fields_of(&known)).unwrap_or_default();
+        let earlier = known.map(|known| self.catalogue.fields_to_inherit(&known)).unwrap_or_default();
         let heir =
             Inheritance { keeps_read: false, unknown_is_correction: false }.apply(&new.fields, &earlier);
         if heir.fields != earlier {

@@ -4,8 +4,8 @@ use super::{Candidate, Planner};
 use crate::fields::{Inheritance, Inherited, named};
 use crate::identity::{DISTINCTIVE_WORDS_MIN, InDoubt, Intent, Rival, Subject, Verdict, decide};
 use crate::records::Place;
-use crate::reserved::{AUTHOR, is_named_after_field, is_of_table};
-use crate::{Container, Fields, IndexKey, Origin, Refusal, Step, Text};
+use crate::relations::have_same_table;
+use crate::{AUTHOR, Container, Fields, IndexKey, Origin, Refusal, Step, Text};
 use base::ids::{DocumentId, Hash};
 use base::paths::are_alike;
 
@@ -90,7 +90,7 @@ impl<'a> Planner<'a> {
     /// Whether the candidate could be the next version of an `old` text. Only its pupil replaces a hand-in.
     fn can_have_version(&self, old: &Text<'_>, new: &Candidate<'_>) -> bool {
         self.catalogue.is_current(old.id)
-            && !self.is_row(old)
+            && self.is_of_same_kind(old, new)
             && !matches!(self.catalogue.place_of(old.id), Place::HandIn { .. })
             && self.may_have_one_author(new, old)
     }
@@ -102,12 +102,14 @@ impl<'a> Planner<'a> {
         namesakes
     }
 
-    /// Rows are replaced with their table. Only a text that an earlier release has stored can be one without saying so.
-    fn is_row(&self, text: &Text<'_>) -> bool {
-        let is_unknown = !self.catalogue.entries.contains_key(&text.id);
-        self.catalogue.table(text.id).is_some()
-            || is_of_table(text.name, text.values)
-            || is_unknown && is_named_after_field(text.name, text.values)
+    /// A table is replaced by a table, and a column by the same column.
+    fn is_of_same_kind(&self, old: &Text<'_>, new: &Candidate<'_>) -> bool {
+        self.catalogue.table(old.id).is_none() && have_same_table(self.catalogue.label_of(old.id), new.table)
+    }
+
+    fn stored(&self, text: Text<'a>) -> Candidate<'a> {
+        let table = self.catalogue.label_of(text.id);
+        Candidate { text, fields: self.catalogue.fields_of(&text), is_stored: true, table }
     }
 
     /// An essay that its author has added is replaced only in that name, or by the same member.
@@ -131,7 +133,7 @@ impl<'a> Planner<'a> {
         copies.retain(|old| {
             old.content == new.text.content
                 && are_alike(old.name, new.text.name)
-                && !self.is_row(old)
+                && self.is_of_same_kind(old, new)
                 && self.may_have_one_author(new, old)
         });
         copies
@@ -200,13 +202,13 @@ impl<'a> Planner<'a> {
         // A client that has stored a copy knows its id, and may delete it again. It stays a text of its own.
         let stands = if new.is_stored { new.text } else { current };
         let ancestor = if stands.id == new.text.id { rivals.last().or(copy.as_ref()) } else { copy.as_ref() };
-        let earlier = ancestor.map(|old| self.catalogue.fields_of(old)).unwrap_or_default();
+        let earlier = ancestor.map(|old| self.catalogue.fields_to_inherit(old)).unwrap_or_default();
         let heir = if stands.id == new.text.id && self.are_of_several_files(&rivals) {
             Inherited::nothing(&new.fields, &earlier)
         } else {
             inheritance.apply(&new.fields, &earlier)
         };
-        if heir.fields != self.catalogue.fields_of(&stands) {
+        if heir.fields != self.catalogue.fields_to_inherit(&stands) {
             self.steps.push(Step::Describe { text: stands.id, fields: heir.fields });
         }
         if stands.id == new.text.id {
@@ -242,8 +244,8 @@ impl<'a> Planner<'a> {
             let is_handed_in = matches!(self.catalogue.place_of(*id), Place::HandIn { .. });
             if !self.catalogue.is_current(*id) {
                 self.restore(text);
-            } else if !text.is_temporary && !self.is_row(&text) && !is_handed_in {
-                let new = Candidate { text, fields: self.catalogue.fields_of(&text), is_stored: true };
+            } else if !text.is_temporary && self.catalogue.table(*id).is_none() && !is_handed_in {
+                let new = self.stored(text);
                 let mut rivals = self.namesakes(&new);
                 rivals.retain(|old| !ids.contains(&old.id) && !self.report.replaced.contains(&old.id));
                 self.replace_if_certain(&new, rivals);
@@ -258,13 +260,14 @@ impl<'a> Planner<'a> {
         };
         if !self.rights.cover(&current) {
             self.report.kept.push(current.id);
-            self.steps.push(Step::Separate(text.id));
-            return;
+            return self.steps.push(Step::Separate(text.id));
+        }
+        if self.catalogue.has_left_table(&text, &current) {
+            return self.steps.push(Step::Separate(text.id));
         }
 
         // A copy of the current version would go on counting.
-        let counted =
-            Candidate { text: current, fields: self.catalogue.fields_of(&current), is_stored: true };
+        let counted = self.stored(current);
         let mut retired = self.namesakes(&counted);
         retired.retain(|copy| copy.content == current.content && self.rights.cover(copy));
         retired.push(current);

@@ -1,6 +1,5 @@
 use super::*;
-use crate::migrate::Conversion;
-use crate::reserved::{FOLDER, REPLACED_BY, TABLE};
+use crate::migrate::{Conversion, REPLACED_BY, TABLE};
 
 /// Stores a text as release 0.4.0 did.
 fn store(room: &mut Room, name: &str, words: &str, pairs: &[(&str, &str)]) -> DocumentId {
@@ -88,7 +87,7 @@ fn fields_of_unknown_origin_are_passed_on_with_a_report() {
 
 #[test]
 fn a_client_joins_and_separates_versions_by_their_field() {
-    let mut room = Room::new();
+    let mut room = Room::of_level_7();
     let [old, new] = ["old", "new"].map(|words| store(&mut room, "a.txt", words, &[]));
     room.set(old, &[(REPLACED_BY, &new.to_string())]);
     assert_eq!(room.counted(), ["a.txt: new"]);
@@ -98,7 +97,7 @@ fn a_client_joins_and_separates_versions_by_their_field() {
 
 #[test]
 fn setting_a_successor_retires_no_text_that_was_not_named() {
-    let mut room = Room::new();
+    let mut room = Room::of_level_7();
     let [teachers, first, second] = ["model", "one", "two"].map(|name| store(&mut room, name, "", &[]));
     for successor in [teachers, second] {
         room.set(first, &[(REPLACED_BY, &successor.to_string())]);

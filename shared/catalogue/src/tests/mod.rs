@@ -1,13 +1,14 @@
 //! A room in memory, in which each request is planned and applied at once.
 
 mod conversion;
+mod copies;
 mod doubts;
 mod projects;
 mod rounds;
 mod versions;
 
 use crate::identity::{Evidence, InDoubt, Intent};
-use crate::reserved::is_own_field;
+use crate::migrate::is_own_field;
 use crate::*;
 use base::ids::{DocumentId, Hash, NodeId};
 use base::time::Time;
@@ -60,9 +61,9 @@ impl Texts for Shelf {
         Some(self.texts.get(&id)?.as_text(id))
     }
 
-    fn indexed(&self, key: IndexKey) -> Vec<DocumentId> {
+    fn indexed(&self, key: IndexKey, limit: usize) -> Vec<DocumentId> {
         let has_key = |text: &Text<'_>| IndexKey::all(text.name, text.content).contains(&key);
-        self.shown().filter(has_key).map(|text| text.id).collect()
+        self.shown().filter(has_key).map(|text| text.id).take(limit).collect()
     }
 
     fn ids_after(&self, after: Option<DocumentId>, limit: usize) -> Vec<DocumentId> {
@@ -87,6 +88,8 @@ impl TextsMut for Shelf {
     fn rename(&mut self, id: DocumentId, name: &str) {
         self.get_mut(id).name = name.to_owned();
     }
+
+    fn touch(&mut self, _: DocumentId) {}
 
     fn hide(&mut self, id: DocumentId) {
         self.get_mut(id).is_hidden = true;
@@ -132,6 +135,12 @@ fn typed(pairs: &[(&str, &str)]) -> Fields {
 
 impl Room {
     fn new() -> Room {
+        let mut room = Room::of_level_7();
+        room.catalogue.convert_to_identities(migrate::Findings::default(), &mut room.shelf);
+        room
+    }
+
+    fn of_level_7() -> Room {
         let mut room = Room::of_earlier_level();
         room.convert();
         room
@@ -188,7 +197,11 @@ impl Room {
         if is_new {
             self.shelf.texts.insert(id, text);
         }
-        Some(self.apply(plan))
+        let report = self.apply(plan);
+        if is_new {
+            self.catalogue.join_copies(id, &mut self.shelf);
+        }
+        Some(report)
     }
 
     fn apply(&mut self, plan: Plan) -> Report {
@@ -244,18 +257,24 @@ impl Room {
         known.extend(values(pairs));
         known.retain(|_, value| !value.is_empty());
         self.catalogue.fields_were_set(&BTreeMap::from([(id, values(pairs))]), &former, &mut self.shelf);
+        self.catalogue.check_author(id, &mut self.shelf);
     }
 
     fn delete(&mut self, id: DocumentId) {
-        self.shelf.texts.remove(&id);
+        let text = self.shelf.texts.remove(&id).unwrap();
+        self.catalogue.withdraw(&text.as_text(id));
         self.catalogue.forget(id, &mut self.shelf);
     }
 
-    /// The texts that count for a reader of the reserved fields, as `name: words field=value`.
+    /// The current texts, as `name: words field=value`.
     fn counted(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for text in self.shelf.shown() {
-            let is_current = !reserved::has_successor(text.values);
+            let is_current = if self.catalogue.has_identities() {
+                self.catalogue.identity(text.id).is_none_or(|identity| identity.replaced_by.is_none())
+            } else {
+                !text.values.contains_key(migrate::REPLACED_BY)
+            };
             assert_eq!(is_current, self.catalogue.is_current(text.id), "{}", text.name);
             if is_current {
                 let mut line = format!("{}: {}", text.name, self.shelf.texts[&text.id].words);

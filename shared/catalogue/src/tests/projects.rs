@@ -328,3 +328,46 @@ fn moves_that_depend_on_each_other_stay_in_one_edit() {
         edits.iter().map(|edit| if let Edit::MoveFiles(moves) = edit { moves.len() } else { 0 }).collect();
     assert_eq!(sizes, [count, BATCH_MAX, BATCH_MAX]);
 }
+
+fn upload_file(room: &mut Room, path: &str, words: &str, fields: Fields) -> Report {
+    let reading =
+        Reading { path: path.to_owned(), content: Hash::of(words.as_bytes()), options: Hash::of(b"") };
+    room.upload(path, words, Placement::Project { reading, part: String::new() }, fields)
+}
+
+#[test]
+fn a_deleted_text_stays_out_until_its_file_changes() {
+    let mut room = coded_project();
+    room.delete(text_of(&room, "a"));
+    assert!(!room.catalogue.files.contains_key("a"));
+
+    assert!(upload_file(&mut room, "a", "ants", Fields::new()).is_withdrawn);
+    assert_eq!(room.counted(), ["b: bees code=2"]);
+    upload_file(&mut room, "c", "ants", Fields::new());
+    upload_file(&mut room, "a", "wasps", Fields::new());
+    assert_eq!(room.counted(), ["a: wasps", "b: bees code=2", "c: ants"]);
+}
+
+#[test]
+fn a_long_deleted_text_stays_out_under_another_name() {
+    let mut room = Room::new();
+    let interview = "word ".repeat(20);
+    upload_file(&mut room, "a", &interview, Fields::new());
+    room.delete(text_of(&room, "a"));
+    assert!(upload_file(&mut room, "renamed", &interview, Fields::new()).is_withdrawn);
+}
+
+#[test]
+fn a_cleared_field_stays_cleared_until_another_value_is_read() {
+    let mut room = Room::new();
+    let read = |author| Origin::Read.of(values(&[("author", author)]));
+    upload_file(&mut room, "a", "a tpyo", read("Realname"));
+    room.set(text_of(&room, "a"), &[("author", "")]);
+
+    for words in ["a typo", "no typo"] {
+        upload_file(&mut room, "a", words, read("Realname"));
+        assert_eq!(room.counted(), [format!("a: {words}")]);
+    }
+    upload_file(&mut room, "a", "the end", read("Alias"));
+    assert_eq!(room.counted(), ["a: the end author=Alias"]);
+}

@@ -63,14 +63,14 @@ fn no_field_or_upload_puts_a_text_into_a_round() {
     open(&mut room, "Monday").unwrap();
     let (hers, _) = hand_in(&mut room, 1, "Ada", "hers").unwrap().upload.unwrap();
 
-    let fields = typed(&[("round", "Monday"), ("author", "Ada"), (reserved::HAND_IN, "1 1")]);
+    let fields = typed(&[("round", "Monday"), ("author", "Ada")]);
     let (id, _) = room
         .upload("essay", "forged", Placement::File { file: None, intent: Intent::Replace }, fields)
         .upload
         .unwrap();
-    room.set(id, &[(reserved::HAND_IN, "1 1")]);
-    room.set(id, &[(reserved::REPLACED_BY, &hers.to_string())]);
-    assert_eq!(reserved::round_of(&room.shelf.texts[&id].values), None);
+    let is_handed_in =
+        |text| room.catalogue.identity(text).is_some_and(|identity| identity.hand_in.is_some());
+    assert_eq!([hers, id].map(is_handed_in), [true, false]);
     assert_eq!(handed_in(&room, 1), ["hers"]);
 }
 

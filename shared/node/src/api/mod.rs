@@ -14,6 +14,7 @@ pub use view::{
     TermStart,
 };
 
+use crate::identities::Identities;
 use crate::state_machine::{
     Action, Author, BlockRef, Document, Job, JobKind, JobOptions, Key, KeyChange, KeyEvent, MemberPolicy,
     Origin, Retention, TextFields, Version,
@@ -131,7 +132,7 @@ pub enum Request {
     },
     /// Answered with [`Reply::State`].
     TakeState,
-    /// Lists the metadata of one text or of all. Answered with [`Reply::Fields`].
+    /// Lists the fields and the identities of one text or of all. Answered with [`Reply::Fields`].
     ListFields {
         document: Option<DocumentId>,
     },
@@ -154,9 +155,10 @@ pub enum Request {
     Report {
         action: Action,
     },
-    /// Deletes a text, and keeps the results that were counted from it.
-    DeleteDocumentOnly {
-        document: DocumentId,
+    /// See [`Command::DeleteTexts`](crate::state_machine::Command::DeleteTexts).
+    DeleteTexts {
+        ids: Vec<DocumentId>,
+        keeps_results: bool,
     },
     /// Changes a text's name. It keeps its id, fields and results.
     RenameDocument {
@@ -210,13 +212,33 @@ pub enum Request {
 }
 
 impl Request {
+    /// Whether the request needs the identities of texts, or changes texts.
+    pub(crate) fn is_about_texts(&self) -> bool {
+        matches!(
+            self,
+            Request::OpenUpload { .. }
+                | Request::ListDocuments
+                | Request::GetDocument { .. }
+                | Request::GetTextsVersion
+                | Request::ListTexts
+                | Request::ListFields { .. }
+                | Request::ReadCatalogue { .. }
+                | Request::SetFields { .. }
+                | Request::RenameDocument { .. }
+                | Request::Edit { .. }
+                | Request::DeleteDocument { .. }
+                | Request::DeleteTexts { .. }
+                | Request::SubmitJob { .. }
+        )
+    }
+
     /// Whether the request modifies the cluster, so that its outcome is unknown without a reply.
     pub fn is_change(&self) -> bool {
         match self {
             Request::For { request, .. } => request.is_change(),
             Request::FinishUpload { .. }
             | Request::DeleteDocument { .. }
-            | Request::DeleteDocumentOnly { .. }
+            | Request::DeleteTexts { .. }
             | Request::SubmitJob { .. }
             | Request::CancelJob { .. }
             | Request::ChangeKey { .. }
@@ -337,7 +359,7 @@ pub enum Reply {
     KeyCounted {
         number: u64,
     },
-    Fields(BTreeMap<DocumentId, TextFields>),
+    Fields(BTreeMap<DocumentId, TextFields>, Identities),
     /// A snapshot of the replicated state at index `applied`.
     State {
         applied: Index,
@@ -367,6 +389,7 @@ pub enum Reply {
         version: u64,
         documents: Vec<Document>,
         fields: BTreeMap<DocumentId, TextFields>,
+        identities: Identities,
         /// An encoded [`TableListing`].
         tables: Bytes,
     },
@@ -445,6 +468,8 @@ pub enum Event {
     Fields(BTreeMap<DocumentId, TextFields>),
     /// A finished job was deleted.
     JobForgotten(JobId),
+    /// The new identities of these texts. It precedes [`Event::Fields`].
+    Identities(Identities),
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use crate::state_machine::{BlockRef, StateMachine};
 use base::ids::DocumentId;
 use base::time::{Duration, Time};
 use catalogue::{Place, StoredTable};
-use rows::RowEdit;
+use rows::{CopiedRows, RowEdit};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -22,6 +22,8 @@ pub struct TableListing {
     pub trash_period: Duration,
     /// The texts that were read as transcripts.
     pub transcripts: BTreeSet<DocumentId>,
+    /// See [`catalogue::Catalogue::uncompared`].
+    pub uncompared: BTreeSet<DocumentId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -31,6 +33,7 @@ pub struct ListedTable {
     pub blocks: Vec<BlockRef>,
     pub place: Place,
     pub edits: Vec<(DocumentId, RowEdit)>,
+    pub copies: Vec<CopiedRows>,
 }
 
 impl TableListing {
@@ -50,6 +53,7 @@ impl TableListing {
                 blocks: manifest.blocks.clone(),
                 place: catalogue.place_of(id).clone(),
                 edits: catalogue.edits_of(id).map(|(row, edit)| (*row, edit.clone())).collect(),
+                copies: catalogue.copied_rows(id).to_vec(),
             });
         }
         TableListing {
@@ -59,6 +63,7 @@ impl TableListing {
             now,
             trash_period: catalogue.trash_period(),
             transcripts: catalogue.transcripts().clone(),
+            uncompared: catalogue.uncompared().collect(),
         }
     }
 

@@ -47,6 +47,8 @@ pub enum Trouble {
     TextsLost { texts: Vec<String> },
     /// Parts of these texts exist only on offline members.
     TextsUnavailable { texts: Vec<String>, members: Vec<String> },
+    /// The cluster serves keys, but texts need a level that these servers, or this node, do not support.
+    TextsNeedUpgrade { outdated: Vec<String> },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -143,7 +145,9 @@ impl Trouble {
             Trouble::NotCommitting { .. } => TroubleCode::NotCommitting,
             Trouble::TurnedAway { .. } => TroubleCode::TurnedAway,
             Trouble::TextsLost { .. } => TroubleCode::TextsLost,
-            Trouble::TextsUnavailable { .. } => TroubleCode::TextsUnavailable,
+            Trouble::TextsUnavailable { .. } | Trouble::TextsNeedUpgrade { .. } => {
+                TroubleCode::TextsUnavailable
+            }
         }
     }
 
@@ -217,6 +221,9 @@ impl Trouble {
                 "Start {}. Counts of these texts wait for them. `wordraft members remove` removes a member that will not return.",
                 any_of(members)
             ),
+            Trouble::TextsNeedUpgrade { .. } => {
+                "Upgrade the remaining servers, and start no server with --level-max.".to_owned()
+            }
         }
     }
 }
@@ -297,8 +304,18 @@ impl fmt::Display for Trouble {
             Trouble::TextsUnavailable { texts, members } => {
                 write!(f, "Parts of {} cannot be read: {} away.", some(texts), list(members, "is", "are"))
             }
+            Trouble::TextsNeedUpgrade { outdated } => f.write_str(&upgrading(outdated)),
         }
     }
+}
+
+fn upgrading(outdated: &[String]) -> String {
+    let reason = if outdated.is_empty() {
+        "this node is kept at an earlier level".to_owned()
+    } else {
+        format!("{} an earlier release", list(outdated, "runs", "run"))
+    };
+    format!("Texts are not served until the upgrade is complete: {reason}. Keys are not affected.")
 }
 
 impl fmt::Display for Reason {

@@ -96,9 +96,19 @@ pub(crate) fn install(
     let mut changes = difference(machine.state(), restored.state());
     let [before, after] = [machine.catalogue(), restored.catalogue()];
     for id in after.tables() {
-        if before.table(id) != after.table(id) || before.edits_of(id).ne(after.edits_of(id)) {
+        if before.table(id) != after.table(id)
+            || before.edits_of(id).ne(after.edits_of(id))
+            || before.copied_rows(id) != after.copied_rows(id)
+        {
             changes.push(Change::DocumentRenamed(id));
         }
+    }
+
+    let is_identified = |id: &&DocumentId| machine.identities().get(id) != restored.identities().get(id);
+    let identified: Vec<DocumentId> =
+        restored.state().documents.keys().filter(is_identified).copied().collect();
+    if !identified.is_empty() {
+        changes.push(Change::DocumentsDescribed(identified));
     }
     *machine = restored;
     Ok(changes)

@@ -20,14 +20,22 @@ impl LevelUpgrade {
     /// Returns the level to propose now, if there is one.
     pub fn update(&mut self, env: &Env) -> Option<Level> {
         let current = env.machine.state().programs.level();
-        let next = current.next().max(Level::FLOOR);
-        if !is_supported(env, next) {
+        let is_unused = env.machine.state().is_unused();
+        let next = if is_unused && current < Level::TEXTS && is_supported(env, Level::TEXTS) {
+            Level::TEXTS
+        } else {
+            current.next().max(Level::FLOOR)
+        };
+
+        // The conversion of a large room takes many steps, which all come before the next level.
+        let is_converting = current >= Level::FLOOR && !env.machine.is_converted();
+        if is_converting || !is_supported(env, next) {
             self.since = None;
             return None;
         }
 
         // A server that has only lost its connection gets time to return, unless clients are waiting or nothing is stored yet.
-        let is_urgent = current < Level::FLOOR || env.machine.state().is_unused();
+        let is_urgent = current < Level::TEXTS || is_unused;
         let since = *self.since.get_or_insert(env.now);
         (is_urgent || env.now.since(since) >= env.config.autopilot.raise_after).then_some(next)
     }
@@ -114,10 +122,10 @@ mod tests {
     }
 
     #[test]
-    fn an_old_cluster_reaches_the_floor_at_once_and_in_one_step() {
+    fn an_empty_cluster_serves_texts_at_once_and_after_one_step() {
         let mut desk = leader();
         desk.env.machine = StateMachine::default();
         desk.env.peers.remove(&node(2));
-        assert_eq!(proposals(&mut desk), [Some(Level::FLOOR); 2]);
+        assert_eq!(proposals(&mut desk), [Some(Level::TEXTS); 2]);
     }
 }

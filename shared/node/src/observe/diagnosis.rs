@@ -46,6 +46,7 @@ pub(crate) fn diagnose(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Troubl
         .or_else(|| no_progress(env, view_inputs))
         .or_else(|| converting(env))
         .or_else(|| behind(env, view_inputs))
+        .or_else(|| awaiting_upgrade(env))
         .or_else(|| incomplete(env, view_inputs))
 }
 
@@ -246,6 +247,14 @@ fn converting(env: &Env) -> Option<Trouble> {
         return Some(Trouble::CatchingUp { behind: None });
     }
     Some(Trouble::Converting { outdated })
+}
+
+/// It does not apply for the moment between the last member's upgrade and the new level.
+pub(crate) fn awaiting_upgrade(env: &Env) -> Option<Trouble> {
+    let is_waiting = env.machine.is_converted() && !env.machine.serves_texts();
+    let outdated = || names(env, outdated_servers(env, Level::TEXTS));
+    let is_blocked = || !env.profile.program.speaks(Level::TEXTS) || !outdated().is_empty();
+    (is_waiting && is_blocked()).then(|| Trouble::TextsNeedUpgrade { outdated: outdated() })
 }
 
 fn behind(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {

@@ -7,6 +7,7 @@ use crate::api::{Event, Happening, What};
 use crate::consensus::apply::Applied;
 use crate::context::Env;
 use crate::contract::Ready;
+use crate::identities::Identities;
 use crate::state_machine::{Action, Change, Job, JobState, Quarantine};
 use crate::wire::peer::StoreStatus;
 use base::collections::map_of;
@@ -188,6 +189,9 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
             }
             Change::DocumentsDescribed(ids) => {
                 let fields = |id: &DocumentId| (*id, state.fields.of(*id));
+                let identity =
+                    |id: &DocumentId| (*id, env.machine.identities().get(id).cloned().unwrap_or_default());
+                ready.events.push(Event::Identities(Identities(map_of(ids.iter().map(identity)))));
                 ready.events.push(Event::Fields(map_of(ids.iter().map(fields))));
                 continue;
             }

@@ -165,10 +165,29 @@ impl Operation {
         }
     }
 
-    /// The leader to send it to. Until this node's state is converted, only the conversion itself is sent.
+    /// The leader to send it to. Until this node's state is converted, only the conversion itself is sent. Texts wait for their level.
     pub fn leader(&self, env: &Env) -> Option<NodeId> {
         let converts = matches!(&self.kind, OperationKind::Write { command, .. } if command.converts());
-        env.leader.filter(|_| converts || env.machine.is_converted())
+        let is_served =
+            if self.is_about_texts() { env.machine.serves_texts() } else { env.machine.is_converted() };
+        env.leader.filter(|_| converts || is_served)
+    }
+
+    fn is_about_texts(&self) -> bool {
+        match &self.kind {
+            OperationKind::Read { question, .. } => matches!(
+                question,
+                Query::Documents
+                    | Query::Document(_)
+                    | Query::Fields(_)
+                    | Query::TextsVersion
+                    | Query::Texts
+                    | Query::Catalogue
+            ),
+            OperationKind::Write { command, .. } => command.deletes_text(),
+            OperationKind::Call { change, .. } => !matches!(change, Change::Key(_)),
+            OperationKind::Open => false,
+        }
     }
 
     pub fn next_due(&self, env: &Env) -> Time {
@@ -287,7 +306,7 @@ fn settle(command: &Command, outcome: Outcome, attempts: u32) -> Result<(), Requ
     match (outcome, command) {
         (
             Outcome::Rejected(Rejection::NoDocument(_)),
-            Command::DeleteDocument { .. } | Command::DeleteDocumentOnly { .. },
+            Command::DeleteDocument { .. } | Command::DeleteDocumentOnly { .. } | Command::DeleteTexts { .. },
         )
         | (Outcome::Rejected(Rejection::NoJob(_)), Command::ForgetJob { .. })
         | (Outcome::Rejected(Rejection::NotQuarantined(_)), Command::Pardon { .. })

@@ -5,7 +5,8 @@
 use crate::api::{Reply, TableListing};
 use crate::context::Context;
 use crate::contract::RequestId;
-use crate::state_machine::{Change, Document, Job, State, TextFields};
+use crate::identities::Identities;
+use crate::state_machine::{Change, Document, Job, State, StateMachine, TextFields};
 use crate::steps::Map;
 use base::codec;
 use base::ids::{DocumentId, JobId};
@@ -33,9 +34,15 @@ pub(super) struct Listings {
 #[derive(Debug)]
 pub(super) enum Listing {
     Documents(BTreeMap<DocumentId, Document>),
-    Fields(BTreeMap<DocumentId, TextFields>),
-    Texts(BTreeMap<DocumentId, Document>, BTreeMap<DocumentId, TextFields>),
+    Fields(Descriptions),
+    Texts(BTreeMap<DocumentId, Document>, Descriptions),
     Jobs(BTreeMap<JobId, Job>),
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Descriptions {
+    fields: BTreeMap<DocumentId, TextFields>,
+    identities: Identities,
 }
 
 impl Listings {
@@ -69,12 +76,12 @@ impl Listings {
         self.waiting.front().map(|_| self.due)
     }
 
-    pub fn applied(&mut self, state: &State, changes: &[Change]) {
+    pub fn applied(&mut self, machine: &StateMachine, changes: &[Change]) {
         if changes.iter().any(is_about_texts) {
             self.texts_version += 1;
         }
         for (_, listing) in &mut self.waiting {
-            changes.iter().for_each(|change| listing.update(state, change));
+            changes.iter().for_each(|change| listing.update(machine, change));
         }
     }
 
@@ -84,8 +91,8 @@ impl Listings {
         for (_, listing) in &mut self.waiting {
             match listing {
                 Listing::Documents(copy) => copy.clear(),
-                Listing::Fields(copy) => copy.clear(),
-                Listing::Texts(..) => *listing = Listing::Texts([].into(), [].into()),
+                Listing::Fields(copy) => *copy = Descriptions::default(),
+                Listing::Texts(..) => *listing = Listing::Texts([].into(), Descriptions::default()),
                 Listing::Jobs(copy) => copy.clear(),
             }
         }
@@ -101,20 +108,25 @@ impl Listing {
     fn copy_page(mut self, context: &mut Context<'_>, request: RequestId, version: u64) -> Option<Listing> {
         let is_complete = match &mut self {
             Listing::Documents(copy) => copy_page(&context.state.documents, copy),
-            Listing::Fields(copy) => copy_page(context.state.fields.all(), copy),
+            Listing::Fields(copy) => copy.copy_page(context.machine),
             Listing::Texts(documents, fields) => {
-                copy_page(&context.state.documents, documents)
-                    && copy_page(context.state.fields.all(), fields)
+                copy_page(&context.state.documents, documents) && fields.copy_page(context.machine)
             }
             Listing::Jobs(copy) => copy_page(&context.state.jobs, copy),
         };
         let reply = match self {
             _ if !is_complete => return Some(self),
             Listing::Documents(copy) => Reply::Documents(copy.into_values().collect()),
-            Listing::Fields(copy) => Reply::Fields(copy),
-            Listing::Texts(documents, fields) => {
+            Listing::Fields(Descriptions { fields, identities }) => Reply::Fields(fields, identities),
+            Listing::Texts(documents, Descriptions { fields, identities }) => {
                 let tables = TableListing::of(context.machine, context.cluster_time()).encode();
-                Reply::Texts { version, documents: documents.into_values().collect(), fields, tables }
+                Reply::Texts {
+                    version,
+                    documents: documents.into_values().collect(),
+                    fields,
+                    identities,
+                    tables,
+                }
             }
             Listing::Jobs(copy) => {
                 Reply::Jobs(copy.into_values().map(|job| job.shown(context.state)).collect())
@@ -124,13 +136,14 @@ impl Listing {
         None
     }
 
-    fn update(&mut self, state: &State, change: &Change) {
+    fn update(&mut self, machine: &StateMachine, change: &Change) {
+        let state = machine.state();
         match self {
             Listing::Documents(copy) => update_documents(state, copy, change),
-            Listing::Fields(copy) => update_fields(state, copy, change),
+            Listing::Fields(copy) => copy.update(machine, change),
             Listing::Texts(documents, fields) => {
                 update_documents(state, documents, change);
-                update_fields(state, fields, change);
+                fields.update(machine, change);
             }
             Listing::Jobs(copy) => {
                 if let Change::JobSubmitted(id)
@@ -151,11 +164,22 @@ fn update_documents(state: &State, copy: &mut BTreeMap<DocumentId, Document>, ch
     }
 }
 
-fn update_fields(state: &State, copy: &mut BTreeMap<DocumentId, TextFields>, change: &Change) {
-    match change {
-        Change::DocumentRemoved(id) => update(state.fields.all(), copy, id),
-        Change::DocumentsDescribed(ids) => ids.iter().for_each(|id| update(state.fields.all(), copy, id)),
-        _ => {}
+impl Descriptions {
+    fn copy_page(&mut self, machine: &StateMachine) -> bool {
+        copy_page(machine.state().fields.all(), &mut self.fields)
+            && copy_page(machine.identities(), &mut self.identities.0)
+    }
+
+    fn update(&mut self, machine: &StateMachine, change: &Change) {
+        let ids = match change {
+            Change::DocumentRemoved(id) => std::slice::from_ref(id),
+            Change::DocumentsDescribed(ids) => ids,
+            _ => return,
+        };
+        for id in ids {
+            update(machine.state().fields.all(), &mut self.fields, id);
+            update(machine.identities(), &mut self.identities.0, id);
+        }
     }
 }
 

@@ -9,6 +9,7 @@ use super::context::{Acting, Context, Env, Submission};
 use super::contract::{Ready, RequestId};
 use super::errors;
 use super::proposals::{self, Finished, Proposals, Query, is_too_large};
+use crate::identities::Identities;
 use crate::state_machine::{
     Call, Change, Command, JobKind, JobOptions, JobState, KeyChange, MemberPolicy, Rejection, State,
     TextFields, Version,
@@ -20,7 +21,7 @@ use base::limits;
 use base::time::Time;
 use bytes::Bytes;
 use keys::Watches;
-use listings::{Listing, Listings};
+use listings::{Descriptions, Listing, Listings};
 use raft::Index;
 use std::collections::BTreeMap;
 
@@ -117,12 +118,19 @@ impl Requests {
         let reply = match question {
             Query::Documents => return self.listings.begin(context, request, Listing::Documents([].into())),
             Query::Texts => {
-                return self.listings.begin(context, request, Listing::Texts([].into(), [].into()));
+                return self.listings.begin(
+                    context,
+                    request,
+                    Listing::Texts([].into(), Descriptions::default()),
+                );
             }
-            Query::Fields(None) => return self.listings.begin(context, request, Listing::Fields([].into())),
+            Query::Fields(None) => {
+                return self.listings.begin(context, request, Listing::Fields(Descriptions::default()));
+            }
             Query::Fields(Some(id)) => {
                 let fields = state.fields.all().get(&id).map(|fields| (id, fields.clone()));
-                Ok(Reply::Fields(map_of(fields)))
+                let identity = context.machine.identities().get(&id).map(|identity| (id, identity.clone()));
+                Ok(Reply::Fields(map_of(fields), Identities(map_of(identity))))
             }
             Query::TextsVersion => Ok(Reply::TextsVersion(self.listings.texts_version)),
             Query::Catalogue => Ok(Reply::Done),
@@ -153,7 +161,7 @@ impl Requests {
     /// Answers the watches and job waiters that these changes affect.
     pub fn applied(&mut self, context: &mut Context<'_>, changes: &[Change]) {
         self.watches.applied(context, changes);
-        self.listings.applied(context.state, changes);
+        self.listings.applied(context.machine, changes);
         for change in changes {
             let Change::JobEnded(ended) = change else { continue };
             let waiting = self.awaiting.extract_if(.., |_, job| job == ended);

@@ -146,7 +146,14 @@ impl StateMachine {
             command => (None, command),
         };
         self.make_room_by_forgetting_jobs(changes);
-        self.execute(at, by, client, command, changes).unwrap_or_else(Outcome::Rejected)
+
+        let first = changes.len();
+        let decides_copies = self.rules().decides_copies;
+        let outcome = self.execute(at, by, client, command, changes).unwrap_or_else(Outcome::Rejected);
+        if decides_copies {
+            self.decide_copies(at, changes, first);
+        }
+        outcome
     }
 
     #[expect(clippy::too_many_lines, reason = "one arm per command")]
@@ -171,6 +178,7 @@ impl StateMachine {
             | Command::ForgetJob { .. }
             | Command::SetPolicy { .. }
             | Command::Commit { .. }
+            | Command::DeleteTexts { .. }
             | Command::Report { .. })
                 if self.state.programs.level() < command.level() =>
             {
@@ -185,6 +193,12 @@ impl StateMachine {
             }
             Command::DeleteDocument { id } => self.delete_document(at, id, Results::Deleted, changes),
             Command::DeleteDocumentOnly { id } => self.delete_document(at, id, Results::Kept, changes),
+            Command::DeleteTexts { ids, keeps_results } => self.delete_texts(
+                at,
+                &ids,
+                if keeps_results { Results::Kept } else { Results::Deleted },
+                changes,
+            ),
             Command::SubmitJob { id, documents, options } => {
                 self.submit_job((at, author), id, documents, options, JobKind::Words, changes)
             }
@@ -256,7 +270,7 @@ impl StateMachine {
             Command::ForgetJob { id } => self.forget_job(id, changes),
             Command::RaiseLevel { level } => {
                 self.state.programs.raise(level, &mut self.sums, changes);
-                self.convert(at, changes);
+                self.convert_to_level(at, changes);
                 Ok(())
             }
             Command::SetProgram { node, program } => {
@@ -384,13 +398,16 @@ impl StateMachine {
         if let Some(job) = self.running_job_of(id) {
             return Err(Rejection::DocumentInUse { document: id, job });
         }
-        if self.take_document(id).is_none() {
+        let Some((document, _)) = self.take_document(id) else {
             return self.delete_row(at, id, results, changes);
-        }
+        };
 
         self.insert_tombstone(at, id);
         changes.push(Change::DocumentRemoved(id));
-        self.change_catalogue(at, changes, |catalogue, texts| catalogue.forget(id, texts));
+        self.change_catalogue(at, changes, |catalogue, texts| {
+            catalogue.withdraw(&document.as_text(None));
+            catalogue.forget(id, texts);
+        });
         if results == Results::Deleted {
             self.delete_results_of(at, ids, changes);
         }

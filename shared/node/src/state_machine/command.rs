@@ -155,6 +155,12 @@ pub enum Command {
     Evict {
         texts: Vec<DocumentId>,
     },
+    /// Deletes all these texts, tables and rows in their order, or none. A current text takes its versions in the trash with it. What no
+    /// longer exists is skipped.
+    DeleteTexts {
+        ids: Vec<DocumentId>,
+        keeps_results: bool,
+    },
 }
 
 /// A user's action that no other command records.
@@ -209,6 +215,7 @@ impl Command {
             | Command::ForgetJob { .. }
             | Command::SetPolicy { .. }
             | Command::Report { .. }
+            | Command::DeleteTexts { .. }
             | Command::DeleteDocumentOnly { .. } => false,
         }
     }
@@ -220,6 +227,7 @@ impl Command {
             | Command::AddText { .. }
             | Command::DeleteDocument { .. }
             | Command::DeleteDocumentOnly { .. }
+            | Command::DeleteTexts { .. }
             | Command::SubmitJob { .. }
             | Command::SubmitJobOf { .. }
             | Command::RenameDocument { .. }
@@ -248,6 +256,18 @@ impl Command {
         }
     }
 
+    pub(crate) fn deletes_text(&self) -> bool {
+        match self {
+            Command::For { command, .. } => command.deletes_text(),
+            command => matches!(
+                command,
+                Command::DeleteDocument { .. }
+                    | Command::DeleteDocumentOnly { .. }
+                    | Command::DeleteTexts { .. }
+            ),
+        }
+    }
+
     pub(crate) fn forgets_job(&self) -> bool {
         match self {
             Command::For { command, .. } => command.forgets_job(),
@@ -264,6 +284,7 @@ impl Command {
             }
             Command::DeleteDocument { .. }
             | Command::DeleteDocumentOnly { .. }
+            | Command::DeleteTexts { .. }
             | Command::Expire
             | Command::DeleteResults { .. }
             | Command::RenameDocument { .. }

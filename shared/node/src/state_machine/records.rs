@@ -6,12 +6,13 @@ use super::snapshot::MapEncoder;
 use super::state::{Document, Job, JobState, State};
 use super::sums::{Fingerprint, Sums};
 use super::texts::{Trashed, content_of};
+use crate::steps::{Map, map_of};
 use base::codec;
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 use base::time::Time;
-use catalogue::reserved::is_own_field;
-use catalogue::{Catalogue, IndexKey, Table};
+use catalogue::migrate::is_own_field;
+use catalogue::{Catalogue, Identity, IndexKey, Table};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -33,6 +34,8 @@ pub(crate) struct Indexes {
     texts: BTreeSet<(IndexKey, DocumentId)>,
     /// For each field's name in lower case: how many texts spell it in each way.
     spellings: BTreeMap<String, BTreeMap<String, u32>>,
+    /// The identities of the texts outside the trash.
+    identities: Map<DocumentId, Identity>,
 }
 
 impl Indexes {
@@ -41,6 +44,7 @@ impl Indexes {
             temporary: state.documents.values().filter_map(expiry).collect(),
             tombstones: state.removed.iter().map(|(id, at)| (*at, *id)).collect(),
             texts: state.documents.values().flat_map(index_keys).collect(),
+            identities: map_of(state.documents.keys().filter_map(|id| Some((*id, identity_of(state, *id)?)))),
             ..Indexes::default()
         };
         state.fields.all().values().for_each(|fields| indexes.add_spellings(fields));
@@ -120,6 +124,11 @@ impl Indexes {
     }
 }
 
+fn identity_of(state: &State, id: DocumentId) -> Option<Identity> {
+    let is_listed = state.catalogue.has_identities() && state.documents.contains_key(&id);
+    state.catalogue.identity(id).filter(|_| is_listed)
+}
+
 fn expiry(document: &Document) -> Option<(Time, DocumentId)> {
     Some((document.expires_at?, document.id))
 }
@@ -136,6 +145,23 @@ fn table(job: &Job) -> impl Iterator<Item = (Hash, JobId)> {
 impl StateMachine {
     pub(crate) fn indexes(&self) -> &Indexes {
         &self.indexes
+    }
+
+    pub fn identities(&self) -> &Map<DocumentId, Identity> {
+        &self.indexes.identities
+    }
+
+    /// Takes a text's identity from the catalogue, and returns whether it has changed.
+    pub(super) fn update_identity(&mut self, id: DocumentId) -> bool {
+        let identity = identity_of(&self.state, id);
+        if self.indexes.identities.get(&id) == identity.as_ref() {
+            return false;
+        }
+        match identity {
+            Some(identity) => self.indexes.identities.insert(id, identity),
+            None => self.indexes.identities.remove(&id),
+        };
+        true
     }
 
     /// Replaces any text with the same id, which must have the same expiry.
@@ -162,6 +188,7 @@ impl StateMachine {
         self.sums.remove(document.fingerprint());
         expiry(&document).iter().for_each(|expiry| _ = self.indexes.temporary.remove(expiry));
         index_keys(&document).iter().for_each(|key| _ = self.indexes.texts.remove(key));
+        self.indexes.identities.remove(&id);
         Some((document, self.replace_fields(id, TextFields::new())))
     }
 
@@ -206,24 +233,30 @@ impl StateMachine {
 
     /// Accounts for what the catalogue has written to its tables.
     pub(super) fn record_catalogue_changes(&mut self) {
-        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &mut self.state.catalogue;
+        let Catalogue { entries, sources, files, rounds, row_edits, relations, withdrawn, .. } =
+            &mut self.state.catalogue;
         let mut encoder = self.encoder.0.as_deref_mut();
         record(ENTRIES, entries, encoder.as_mut().map(|it| &mut it.entries), &mut self.sums);
         record(SOURCES, sources, encoder.as_mut().map(|it| &mut it.sources), &mut self.sums);
         record(FILES, files, encoder.as_mut().map(|it| &mut it.files), &mut self.sums);
         record(ROUNDS, rounds, encoder.as_mut().map(|it| &mut it.rounds), &mut self.sums);
         record(ROW_EDITS, row_edits, encoder.as_mut().map(|it| &mut it.row_edits), &mut self.sums);
+        record(RELATIONS, relations, encoder.as_mut().map(|it| &mut it.relations), &mut self.sums);
+        record(WITHDRAWN, withdrawn, encoder.as_mut().map(|it| &mut it.withdrawn), &mut self.sums);
     }
 
     /// Adds the trash and the catalogue to the sums, after a snapshot was loaded.
     pub(super) fn sum_catalogue(&mut self) {
-        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &self.state.catalogue;
+        let Catalogue { entries, sources, files, rounds, row_edits, relations, withdrawn, .. } =
+            &self.state.catalogue;
         sum(TRASH, &self.state.trash, &mut self.sums);
         sum(ENTRIES, entries, &mut self.sums);
         sum(SOURCES, sources, &mut self.sums);
         sum(FILES, files, &mut self.sums);
         sum(ROUNDS, rounds, &mut self.sums);
         sum(ROW_EDITS, row_edits, &mut self.sums);
+        sum(RELATIONS, relations, &mut self.sums);
+        sum(WITHDRAWN, withdrawn, &mut self.sums);
     }
 
     pub(super) fn insert_tombstone(&mut self, at: Time, id: DocumentId) {
@@ -279,6 +312,8 @@ const SOURCES: &str = "source";
 const FILES: &str = "file";
 const ROUNDS: &str = "round";
 const ROW_EDITS: &str = "row";
+const RELATIONS: &str = "relations";
+const WITHDRAWN: &str = "withdrawn";
 
 fn sum<K: Serialize, V: Serialize>(name: &str, table: &BTreeMap<K, V>, sums: &mut Sums) {
     for (key, value) in table {

@@ -2,14 +2,16 @@
 
 use super::apply::StateMachine;
 use super::fields::TextFields;
+use super::migrate;
 use super::state::{Document, Job, State};
 use super::texts::Trashed;
 use super::versions::version;
+use crate::program::Level;
 use crate::steps;
 use base::codec;
 use base::ids::{DocumentId, Hash, JobId};
 use base::time::Time;
-use catalogue::{Catalogue, Entry, File, Round, Source, SourceId};
+use catalogue::{Catalogue, Entry, File, Relations, Round, Source, SourceId};
 use rows::RowEdit;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -30,6 +32,10 @@ pub(super) struct Encoder {
     pub files: MapEncoder<String, File>,
     pub rounds: MapEncoder<u32, Round>,
     pub row_edits: MapEncoder<DocumentId, RowEdit>,
+    pub relations: MapEncoder<DocumentId, Relations>,
+    pub withdrawn: MapEncoder<Hash, ()>,
+    /// The level of the state at the start.
+    level: Level,
 }
 
 impl Encoder {
@@ -53,7 +59,7 @@ impl Encoder {
         // Postcard writes a struct as its fields, and a map as its length and its pairs.
         let mut bytes = Vec::with_capacity(sums.bytes as usize);
         codec::append(&mut bytes, &(version(programs.level()), documents.len()));
-        let after_keys = (keys.version(), sessions, now, programs, fields.all().len());
+        let after_keys = (keys.version(), sessions, now, &*programs, fields.all().len());
         keys.encoder.0 = Some(Box::new(MapEncoder::followed_by(&after_keys)));
         Encoder {
             bytes,
@@ -67,14 +73,18 @@ impl Encoder {
             sources: MapEncoder::followed_by(&catalogue.files.len()),
             files: MapEncoder::followed_by(&catalogue.rounds.len()),
             rounds: MapEncoder::followed_by(&catalogue.row_edits.len()),
-            row_edits: MapEncoder::followed_by(catalogue.settings()),
+            row_edits: MapEncoder::followed_by(&(catalogue.settings(), catalogue.relations.len())),
+            relations: MapEncoder::followed_by(&catalogue.withdrawn.len()),
+            withdrawn: MapEncoder::followed_by(&()),
+            level: programs.level(),
         }
     }
 
     /// Encodes about `slice_bytes` more. Returns whether the snapshot is complete.
     fn advance(&mut self, machine: &mut StateMachine, slice_bytes: usize) -> bool {
         let state = &mut machine.state;
-        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &state.catalogue;
+        let Catalogue { entries, sources, files, rounds, row_edits, relations, withdrawn, .. } =
+            &state.catalogue;
         let (until, bytes) = (self.bytes.len() + slice_bytes, &mut self.bytes);
         let mut keys = state.keys.encoder.0.take().expect("it was set with this encoder");
         let is_complete = self.documents.advance(&state.documents, bytes, until)
@@ -87,9 +97,18 @@ impl Encoder {
             && self.sources.advance(sources, bytes, until)
             && self.files.advance(files, bytes, until)
             && self.rounds.advance(rounds, bytes, until)
-            && self.row_edits.advance(row_edits, bytes, until);
+            && self.row_edits.advance(row_edits, bytes, until)
+            && self.relations.advance(relations, bytes, until)
+            && self.withdrawn.advance(withdrawn, bytes, until);
         state.keys.encoder.0 = (!is_complete).then_some(keys);
-        self.hasher.update(&self.bytes[self.hasher.count() as usize..]);
+
+        // The end of the snapshot depends on its level, so it is hashed last.
+        let mut settled = self.bytes.len().saturating_sub(migrate::CUT_BYTES);
+        if is_complete {
+            migrate::cut_snapshot(&mut self.bytes, self.level);
+            settled = self.bytes.len();
+        }
+        self.hasher.update(&self.bytes[self.hasher.count() as usize..settled]);
         is_complete
     }
 }

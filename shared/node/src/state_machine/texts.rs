@@ -70,8 +70,8 @@ impl Texts for Lent<'_> {
         self.find(id)
     }
 
-    fn indexed(&self, key: IndexKey) -> Vec<DocumentId> {
-        self.0.indexes.texts_with(key).collect()
+    fn indexed(&self, key: IndexKey, limit: usize) -> Vec<DocumentId> {
+        self.0.indexes.texts_with(key).take(limit).collect()
     }
 
     fn ids_after(&self, after: Option<DocumentId>, limit: usize) -> Vec<DocumentId> {
@@ -94,6 +94,7 @@ pub(super) struct LentMut<'a> {
     at: Time,
     changes: &'a mut Vec<Change>,
     described: Vec<DocumentId>,
+    touched: Vec<DocumentId>,
 }
 
 impl Texts for LentMut<'_> {
@@ -101,8 +102,8 @@ impl Texts for LentMut<'_> {
         Lent(self.machine).find(id)
     }
 
-    fn indexed(&self, key: IndexKey) -> Vec<DocumentId> {
-        Lent(self.machine).indexed(key)
+    fn indexed(&self, key: IndexKey, limit: usize) -> Vec<DocumentId> {
+        Lent(self.machine).indexed(key, limit)
     }
 
     fn ids_after(&self, after: Option<DocumentId>, limit: usize) -> Vec<DocumentId> {
@@ -131,6 +132,10 @@ impl TextsMut for LentMut<'_> {
             self.machine.insert_document(Document { name: name.to_owned(), ..known.clone() });
             self.changes.push(Change::DocumentRenamed(id));
         }
+    }
+
+    fn touch(&mut self, id: DocumentId) {
+        self.touched.push(id);
     }
 
     fn hide(&mut self, id: DocumentId) {
@@ -189,16 +194,41 @@ impl StateMachine {
         change: impl FnOnce(&mut Catalogue, &mut LentMut<'_>),
     ) {
         let mut catalogue = std::mem::take(&mut self.state.catalogue);
-        let mut texts = LentMut { machine: self, at, changes, described: Vec::new() };
+        let mut texts = LentMut { machine: self, at, changes, described: Vec::new(), touched: Vec::new() };
         change(&mut catalogue, &mut texts);
 
-        let mut described = texts.described;
+        let LentMut { mut described, mut touched, .. } = texts;
+        self.state.catalogue = catalogue;
+        self.record_catalogue_changes();
+
+        touched.retain(|id| self.update_identity(*id));
+        described.append(&mut touched);
         described.retain(|id| self.state.documents.contains_key(id));
         if !described.is_empty() {
             changes.push(Change::DocumentsDescribed(described));
         }
-        self.state.catalogue = catalogue;
-        self.record_catalogue_changes();
+    }
+
+    /// Finds the copies of the texts that the changes from position `first` on have added, renamed or described.
+    pub(super) fn decide_copies(&mut self, at: Time, changes: &mut Vec<Change>, first: usize) {
+        let mut arrived = Vec::new();
+        let mut described: Vec<DocumentId> = Vec::new();
+        for change in &changes[first..] {
+            match change {
+                Change::DocumentAdded(id) | Change::DocumentRenamed(id) => arrived.push(*id),
+                Change::DocumentsDescribed(ids) => described.extend(ids),
+                _ => {}
+            }
+        }
+        arrived.retain(|id| self.state.documents.contains_key(id));
+        if arrived.is_empty() && described.is_empty() {
+            return;
+        }
+
+        self.change_catalogue(at, changes, |catalogue, texts| {
+            arrived.into_iter().for_each(|id| catalogue.join_copies(id, texts));
+            described.into_iter().for_each(|id| catalogue.check_author(id, texts));
+        });
     }
 
     pub(super) fn commit(
@@ -234,7 +264,8 @@ impl StateMachine {
     fn check_step(&self, step: &Step) -> Result<(), Rejection> {
         match step {
             Step::Describe { fields, .. } => {
-                let values = fields.iter().map(|(name, field)| (name.clone(), field.value.clone()));
+                let values = fields.iter().filter(|(_, field)| !field.is_cleared());
+                let values = values.map(|(name, field)| (name.clone(), field.value.clone()));
                 check_fields(&map_of(values)).map_err(Rejection::Invalid)?;
                 self.sums.check_room()
             }
@@ -259,13 +290,14 @@ impl StateMachine {
             return Err(Rejection::NoDocument(*unknown));
         }
         self.sums.check_room()?;
+        self.refuse_reserved_fields(&texts)?;
 
         let mut rows = Vec::new();
         for (id, set) in texts.iter().filter(|(id, _)| !self.state.documents.contains_key(id)) {
             let mut typed =
                 self.state.catalogue.row_edits.get(id).map(|edit| edit.fields.clone()).unwrap_or_default();
             merge_fields(&mut typed, set);
-            typed.retain(|name, _| catalogue::reserved::is_own_field(name));
+            typed.retain(|name, _| catalogue::migrate::is_own_field(name));
             check_fields(&typed).map_err(Rejection::Invalid)?;
             rows.push((*id, typed));
         }
@@ -281,7 +313,7 @@ impl StateMachine {
             // The derived fields take none of the user's.
             let mut limited = fields.clone();
             if is_recorded(self, *id, set) {
-                limited.retain(|name, _| !catalogue::reserved::is_derived(name));
+                limited.retain(|name, _| !catalogue::migrate::is_derived(name));
             }
             check_fields(&limited).map_err(Rejection::Invalid)?;
             changed.push((*id, fields));
@@ -300,6 +332,28 @@ impl StateMachine {
         self.change_catalogue(at, changes, |catalogue, lent| {
             catalogue.fields_were_set(&texts, &former, lent)
         });
+        Ok(())
+    }
+
+    pub(super) fn delete_texts(
+        &mut self,
+        at: Time,
+        ids: &[DocumentId],
+        results: Results,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        for &document in ids {
+            let table = self.state.catalogue.table_of_row(document);
+            if let Some(job) = self.running_job_of(document).or_else(|| self.running_job_in(table?..=table?))
+            {
+                return Err(Rejection::DocumentInUse { document, job });
+            }
+        }
+
+        for &id in ids {
+            self.evict(at, self.state.catalogue.trashed_versions(id), changes);
+            let _is_gone = self.delete_document(at, id, results, changes);
+        }
         Ok(())
     }
 

@@ -50,7 +50,9 @@ impl State {
     pub fn encode(&self) -> Vec<u8> {
         let level = self.programs.level();
         assert!(level >= Level::FLOOR, "snapshots wait for the conversion");
-        codec::encode(version(level), self)
+        let mut bytes = codec::encode(version(level), self);
+        migrate::cut_snapshot(&mut bytes, level);
+        bytes
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Result<State, DecodeError> {

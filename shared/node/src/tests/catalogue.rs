@@ -15,7 +15,7 @@ use base::ids::{DocumentId, Hash, NodeId, UploadId};
 use base::time::Duration;
 use bytes::Bytes;
 use catalogue::identity::Intent;
-use catalogue::reserved::{REPLACED_BY, has_successor, is_own_field};
+use catalogue::migrate::REPLACED_BY;
 use catalogue::{Answer, Edit, Fate, Origin, Placement, Pupil, Query, Reading, Rights, RoundKey, Upload};
 
 /// The manual's promise for an erasure.
@@ -77,9 +77,9 @@ fn set_field(cluster: &mut Cluster, at: NodeId, text: DocumentId, name: &str, va
 fn counted(cluster: &Cluster, at: NodeId) -> Vec<String> {
     let state = cluster.node(at).state();
     let mut lines = Vec::new();
-    for text in state.documents.values().filter(|text| !has_successor(&state.fields.of(text.id))) {
+    for text in state.documents.values().filter(|text| state.catalogue.is_current(text.id)) {
         let mut line = text.name.clone();
-        for (name, value) in state.fields.of(text.id).iter().filter(|(name, _)| is_own_field(name)) {
+        for (name, value) in state.fields.of(text.id) {
             line = format!("{line} {name}={value}");
         }
         lines.push(line);

@@ -157,7 +157,9 @@ fn no_input_takes_more_steps_because_more_is_stored() {
                 documents == Reply::Documents(cluster.node(at).state().documents.values().cloned().collect())
             );
             let fields = ask_during_changes(cluster, at, Request::ListFields { document: None }, 40);
-            assert!(fields == Reply::Fields((**cluster.node(at).state().fields.all()).clone()));
+            let machine = cluster.node(at).machine();
+            let identities = crate::identities::Identities((**machine.identities()).clone());
+            assert!(fields == Reply::Fields((**machine.state().fields.all()).clone(), identities));
             let jobs = ask_during_changes(cluster, at, Request::ListJobs, 60);
             assert!(jobs == Reply::Jobs(cluster.node(at).state().jobs.values().cloned().collect()));
         });

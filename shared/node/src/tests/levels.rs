@@ -59,8 +59,8 @@ fn one_text_at(level: Level) -> Vec<Command> {
     vec![Command::RaiseLevel { level }, old_text(TEXT_ID, "salt")]
 }
 
-/// Starts three voters, of which the last is too old.
-fn start_with_outdated_server(cluster: &mut Cluster, nodes: &[NodeId]) {
+/// Starts three voters, of which the last supports only this level.
+fn start_with_outdated_server(cluster: &mut Cluster, nodes: &[NodeId], level: Level) {
     nodes.iter().for_each(|node| cluster.restart(*node));
     // Only a relay of an earlier release admits such a server, so the test announces it to its peers directly.
     nodes.iter().for_each(|node| cluster.hang_disk(*node));
@@ -68,9 +68,8 @@ fn start_with_outdated_server(cluster: &mut Cluster, nodes: &[NodeId]) {
         .wait("the peers", |cluster| [0, 1].iter().all(|at| cluster.node(nodes[*at]).env.peers.len() == 2));
     cluster.freeze(nodes[2]);
     for node in &nodes[..2] {
-        cluster.poke(*node, |node| {
-            node.env.peers.get_mut(&nodes[2]).unwrap().program = Program::up_to(LOCALITY)
-        });
+        cluster
+            .poke(*node, |node| node.env.peers.get_mut(&nodes[2]).unwrap().program = Program::up_to(level));
         cluster.heal_disk(*node);
     }
 }
@@ -89,7 +88,7 @@ fn a_majority_converts_in_one_step_and_an_absent_voter_follows() {
         What::LevelRaised { level } => Some(*level),
         _ => None,
     });
-    assert_eq!(raised.filter(|level| *level > SEQUENCES).collect::<Vec<_>>(), [Level::FLOOR]);
+    assert_eq!(raised.filter(|level| *level > SEQUENCES).collect::<Vec<_>>(), [Level::TEXTS]);
 
     cluster.restart(nodes[2]);
     cluster.wait("the absent voter", |cluster| is_converted(cluster, nodes[2]));
@@ -100,7 +99,7 @@ fn a_majority_converts_in_one_step_and_an_absent_voter_follows() {
 fn nobody_is_served_while_a_connected_server_is_too_old_and_the_status_names_it() {
     let (mut cluster, nodes) = old_cluster(401, one_text_at(LOCALITY));
     cluster.config.raft.compact_after_entries = 1;
-    start_with_outdated_server(&mut cluster, &nodes);
+    start_with_outdated_server(&mut cluster, &nodes, LOCALITY);
     let snapshots = [0, 1].map(|at| cluster.status(nodes[at]).snapshot);
 
     cluster.run_for(Duration::from_secs(2));
@@ -128,13 +127,32 @@ fn nobody_is_served_while_a_connected_server_is_too_old_and_the_status_names_it(
 }
 
 #[test]
+fn keys_are_served_and_texts_are_refused_while_a_server_of_the_last_release_is_connected() {
+    let (mut cluster, nodes) = old_cluster(409, one_text_at(Level::FLOOR));
+    start_with_outdated_server(&mut cluster, &nodes, Level::FLOOR);
+    cluster.run_for(Duration::from_secs(2));
+
+    for node in &nodes[..2] {
+        cluster.ask(*node, super::keys::put("key", "value", crate::state_machine::Condition::Any)).unwrap();
+        for request in [Request::ListTexts, Request::DeleteDocument { document: TEXT_ID }] {
+            assert_eq!(cluster.ask(*node, request).unwrap_err().code, ErrorCode::NotReady);
+        }
+        assert!(matches!(cluster.node(*node).diagnosis(), Some(Trouble::TextsNeedUpgrade { .. })));
+    }
+
+    cluster.crash(nodes[2]);
+    cluster.wait("the level", |cluster| cluster.node(nodes[0]).machine().serves_texts());
+    cluster.ask(nodes[0], Request::GetDocument { document: TEXT_ID }).expect("nothing was deleted");
+}
+
+#[test]
 fn an_unfinished_count_with_the_legacy_rules_fails_and_frees_its_text() {
     let options = JobOptions { mode: Mode::Words.legacy().unwrap(), top: 9, verify: 1 };
     let id = JobId::from_bytes([1; 10]);
     let mut commands = one_text_at(SEQUENCES);
     commands.push(Command::SubmitJob { id, documents: vec![TEXT_ID], options });
     let (mut cluster, nodes) = old_cluster(402, commands);
-    start_with_outdated_server(&mut cluster, &nodes);
+    start_with_outdated_server(&mut cluster, &nodes, LOCALITY);
     cluster.run_for(cluster.config.request_timeout * 2);
     cluster.crash(nodes[2]);
 

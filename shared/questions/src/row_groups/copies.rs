@@ -1,138 +1,40 @@
-//! Finds the rows that are in several tables, as after a second export, so that they count once.
-//!
-//! Equal answers in two surveys are no copies. Rows must therefore agree in their names, texts and fields, and their tables must be of the
-//! same column, and either have the same file name or agree in most rows.
+//! Lists the rows that are in several tables, so that they count once. Their import has recorded which they are.
 
-use super::{RowList, Slot, SourceTable, Standing};
-use crate::fields::{is_same_field, value_of};
-use base::ids::Hash;
-use base::paths::{are_alike, last_part};
-use rows::{Digest, Values};
+use super::{RowList, Slot, Standing};
+use base::ids::DocumentId;
+use rows::row_id;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
-
-/// Fewer rows can agree by chance, as the first answers of two surveys do.
-const AGREEING_ROWS_MIN: usize = 4;
 
 /// One of a set of equal rows. The sets are listed one after another, each with the preferred row first.
 #[derive(Clone, Copy, Debug)]
 pub struct Copy {
-    /// The same for the whole set.
-    pub original: Slot,
+    /// The same for the whole set. That row may be gone.
+    pub original: DocumentId,
     pub slot: Slot,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Name {
-    Number(u32),
-    /// A digest of it.
-    Own(u64),
-}
-
-struct Keyed {
-    key: (Digest, Name),
-    table: u32,
-    slot: Slot,
-}
-
-fn have_same_columns(one: &SourceTable, other: &SourceTable) -> bool {
-    let [ours, theirs] = [one, other].map(|table| &table.text_columns);
-    ours.len() == theirs.len() && ours.iter().zip(theirs).all(|(one, other)| is_same_field(one, other))
-}
-
 pub fn find(list: &RowList) -> Vec<Copy> {
-    let tables = list.tables();
-    let mut rows = keyed_rows(list);
-    rows.sort_unstable_by_key(|row| (row.key, Reverse(tables[row.table as usize].added_at), row.slot));
-    let sets = || rows.chunk_by(|one, next| one.key == next.key).filter(|set| set.len() > 1);
-
-    let mut sizes = vec![0usize; tables.len()];
-    rows.iter().for_each(|row| sizes[row.table as usize] += 1);
-    let mut shared: BTreeMap<[u32; 2], usize> = BTreeMap::new();
-    for set in sets().filter(|set| matches!(set[0].key.1, Name::Own(_))) {
-        for (at, row) in set.iter().enumerate() {
-            set[..at].iter().for_each(|newer| *shared.entry([newer.table, row.table]).or_default() += 1);
-        }
-    }
-
-    let are_one_table = |pair: [u32; 2]| {
-        let [one, other] = pair.map(|table| &tables[table as usize]);
-        let smaller = sizes[pair[0] as usize].min(sizes[pair[1] as usize]);
-        let mostly_agree =
-            shared.get(&pair).is_some_and(|shared| *shared >= AGREEING_ROWS_MIN && 2 * shared > smaller);
-        pair[0] != pair[1]
-            && !contradict(&one.table.fields, &other.table.fields)
-            && have_same_columns(one, other)
-            && (mostly_agree || are_alike(&one.table.name, &other.table.name))
-    };
+    let current =
+        |id: DocumentId| list.find(id).filter(|slot| list.standings()[*slot as usize] == Standing::Current);
 
     let mut copies = Vec::new();
-    for set in sets() {
-        let mut rest: Vec<&Keyed> = set.iter().collect();
-        while !rest.is_empty() {
-            let mut equal = vec![rest.remove(0)];
-            rest.retain(|row| {
-                let is_copy = equal.iter().all(|newer| {
-                    are_one_table([newer.table, row.table])
-                        && !differ_in_typed_fields(list, [newer.slot, row.slot])
-                });
-                equal.extend(is_copy.then_some(*row));
-                !is_copy
-            });
-            if equal.len() > 1 {
-                equal.sort_by_key(|row| !has_typed_fields(list, row.slot));
-                copies.extend(equal.iter().map(|row| Copy { original: equal[0].slot, slot: row.slot }));
+    for table in list.tables().iter().map(|source| &source.table) {
+        for (serial, original) in table.copies.iter().flat_map(|run| run.pairs()) {
+            for id in [row_id(table.id, serial), original] {
+                copies.extend(current(id).map(|slot| Copy { original, slot }));
             }
         }
     }
+
+    // A row with typed fields is preferred, and then the latest.
+    copies.sort_by_cached_key(|&Copy { original, slot }| {
+        (original, !has_typed_fields(list, slot), Reverse(list.tables()[list.table_of(slot)].added_at), slot)
+    });
+    copies.dedup_by_key(|copy| copy.slot);
     copies
-}
-
-/// Whether a field says that they come from different sources. A group may only be the folder of a file.
-fn contradict(one: &Values, other: &Values) -> bool {
-    one.iter().any(|(name, own)| name != "group" && value_of(other, name).is_some_and(|theirs| theirs != own))
-}
-
-fn differ_in_typed_fields(list: &RowList, slots: [Slot; 2]) -> bool {
-    if !slots.iter().any(|slot| has_typed_fields(list, *slot)) {
-        return false;
-    }
-    let [one, other] = slots.map(|slot| list.row(slot)).map(|(table, row)| table.fields_of(row));
-    contradict(&one, &other)
 }
 
 fn has_typed_fields(list: &RowList, slot: Slot) -> bool {
     let (table, row) = list.row(slot);
     table.columns(row).typed.iter().any(|(_, column)| column.code(row.position as usize) > 0)
-}
-
-/// The current rows of the tables that may have copies.
-fn keyed_rows(list: &RowList) -> Vec<Keyed> {
-    let tables = list.tables();
-    let has_names =
-        |source: &SourceTable| source.table.groups.iter().any(|group| !group.columns.names.codes.is_empty());
-    let may_have_copies = |number: usize| {
-        let own = &tables[number];
-        let mut others =
-            tables.iter().enumerate().filter(|(other, _)| *other != number).map(|(_, other)| other);
-        others.any(|other| {
-            have_same_columns(own, other)
-                && (are_alike(&own.table.name, &other.table.name) || has_names(own) && has_names(other))
-        })
-    };
-
-    let mut rows = Vec::new();
-    for number in
-        (0..tables.len()).filter(|number| tables[*number].path.is_none() && may_have_copies(*number))
-    {
-        let table = &tables[number].table;
-        let all = table.rows().zip(list.slots_of_table(number));
-        for (row, slot) in all.filter(|(_, slot)| list.standings()[*slot] == Standing::Current) {
-            let own = table.own_name(row).map(|name| Digest::of_text(Hash::of(last_part(name).as_bytes())));
-            let name = own.map_or(Name::Number(table.number(row)), Name::Own);
-            let key = (table.columns(row).digests[row.position as usize], name);
-            rows.push(Keyed { key, table: number as u32, slot: slot as Slot });
-        }
-    }
-    rows
 }

@@ -380,7 +380,10 @@ impl RowList {
     }
 
     fn sets_of_copies(&self) -> impl Iterator<Item = &[copies::Copy]> {
-        self.copies.get_or_init(|| copies::find(self)).chunk_by(|one, next| one.original == next.original)
+        self.copies
+            .get_or_init(|| copies::find(self))
+            .chunk_by(|one, next| one.original == next.original)
+            .filter(|set| set.len() > 1)
     }
 
     /// The names of all fields, some of them several times.

@@ -52,8 +52,8 @@ impl Succession {
     }
 
     /// Lets the old rows go on counting for which `stays` holds, given their successors.
-    pub fn spare(&mut self, stays: impl Fn(Row, DocumentId) -> bool) {
-        self.replaced.retain(|(row, successor)| !stays(*row, *successor));
+    pub fn spare(&mut self, stays: impl Fn(Row, DocumentId) -> bool) -> Vec<(Row, DocumentId)> {
+        self.replaced.extract_if(.., |(row, successor)| stays(*row, *successor)).collect()
     }
 
     pub fn retire(&self, old: &mut Table, leaving: Leaving, tally: &mut Tally) {

@@ -3,11 +3,11 @@
 use super::import::{have_same_columns, versions_of};
 use super::writing::{ATTEMPTS_MAX, Draft, Writer};
 use super::{ColumnCache, Listing, Tables};
-use crate::{Catalogue, Cluster, ServiceResult, request_error};
+use crate::{Catalogue, Cluster, ServiceResult, migrate, request_error};
 use api::OtherVersions;
 use base::ids::DocumentId;
 use base::paths::are_alike;
-use catalogue::{Fields, Rights};
+use catalogue::{Fields, Place, Rights};
 use node::api::{ErrorCode, ListedTable, RequestError, TableListing};
 use node::state_machine::{FIELDS_MAX, Retention, TextFields};
 use questions::fields::is_same_field;
@@ -45,7 +45,11 @@ pub(super) async fn change_table<C: Cluster, T>(
 
         let mut table = tables.rows.tables()[at].table.clone();
         result = Some(change(tables, &mut table)?);
-        if earlier.listed.edits.is_empty() && !table.groups.iter().any(|group| group.is_changed) {
+        let has_other_copies = table.copies != tables.rows.tables()[at].table.copies;
+        if earlier.listed.edits.is_empty()
+            && !has_other_copies
+            && !table.groups.iter().any(|group| group.is_changed)
+        {
             return Ok(result);
         }
 
@@ -61,6 +65,7 @@ pub(super) async fn change_table<C: Cluster, T>(
             home: None,
             fields: Fields::new(),
             origin: None,
+            former_rows: Vec::new(),
             has_other_rows: effect != Effect::Keeps,
             has_lost_rows: effect == Effect::Loses,
         };
@@ -81,9 +86,10 @@ fn is_untidy(listing: &TableListing, table: &ListedTable) -> bool {
     has_old_trash || !table.edits.is_empty()
 }
 
-/// Whether any blocks have deleted rows, outdated fields, or rows whose time in the trash is over.
+/// Whether any blocks have deleted rows, outdated fields, or rows whose time in the trash is over. An earlier release may also have
+/// left tables to compare.
 pub fn needs_tidying(listing: &TableListing) -> bool {
-    listing.tables.iter().any(|table| is_untidy(listing, table))
+    !listing.uncompared.is_empty() || listing.tables.iter().any(|table| is_untidy(listing, table))
 }
 
 /// Writes those blocks again.
@@ -93,6 +99,9 @@ pub async fn tidy<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult
         listing.tables.iter().filter(|table| is_untidy(&listing, table)).map(|table| table.id).collect();
 
     let mut outcome = Ok(());
+    if !listing.uncompared.is_empty() {
+        outcome = migrate::record_comparisons(cluster, cache).await;
+    }
     for id in untidy {
         let expire = |tables: &Tables, table: &mut Table| {
             let is_over = |how: &Retired| matches!(how, Retired::Trashed { since, .. } if *since + tables.trash_period <= tables.now);
@@ -121,9 +130,14 @@ pub async fn delete_rows<C: Cluster>(
     let edits: Vec<_> =
         rows.iter().map(|row| (*row, RowEdit { is_deleted: true, ..RowEdit::default() })).collect();
     let effect = if keeps_results { Effect::Changes } else { Effect::Loses };
-    change_table(cluster, cache, (table, Rights::All, effect), |_, table| Ok(table.fold(&edits)))
-        .await
-        .map(drop)
+    let delete = |tables: &Tables, table: &mut Table| {
+        let place = tables.position(table.id).map(|at| &tables.stored[at].listed.place);
+        if matches!(place, Some(Place::Project { .. })) {
+            table.withdraw(&edits);
+        }
+        Ok(table.fold(&edits))
+    };
+    change_table(cluster, cache, (table, Rights::All, effect), delete).await.map(drop)
 }
 
 /// Sets fields of many rows of a table, in its blocks. The table's own id stands for all its rows.

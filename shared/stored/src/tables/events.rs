@@ -2,7 +2,6 @@
 
 use super::Tables;
 use node::api::Event;
-use node::sources::{REPLACED_BY, TABLE};
 use node::state_machine::TextFields;
 use questions::row_groups::{Slot, Standing};
 use std::collections::BTreeMap;
@@ -40,11 +39,6 @@ impl Tables {
 
     fn shown_fields(&self, slot: Slot) -> TextFields {
         let (table, row) = self.rows.row(slot);
-        let mut fields = table.fields_of(row);
-        fields.insert(TABLE.to_owned(), self.stored[self.rows.table_of(slot)].label().to_owned());
-        if let Some(successor) = self.successor(slot) {
-            fields.insert(REPLACED_BY.to_owned(), successor.to_string());
-        }
-        fields
+        table.fields_of(row)
     }
 }

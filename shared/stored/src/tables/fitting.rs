@@ -1,7 +1,6 @@
 //! Leaves out the columns of a file that do not fit the limits of fields.
 
 use crate::names::some_of;
-use node::sources::is_own_field;
 use node::state_machine::{FIELDS_MAX, TextFields, check_fields};
 use questions::fields::{is_same_field, normalised};
 use rows::{Columns, Strings};
@@ -45,12 +44,12 @@ impl Fitting {
                 self.headers.push(header.clone());
             }
         }
-        columns.cells.retain(|(header, _)| !self.unfit.contains_key(header) && is_own_field(header));
+        columns.cells.retain(|(header, _)| !self.unfit.contains_key(header));
     }
 
     /// Drops the same columns from all groups, and says which.
     pub fn finish<'a>(mut self, groups: impl Iterator<Item = &'a mut Columns>) -> Vec<String> {
-        self.headers.retain(|header| !self.unfit.contains_key(header) && is_own_field(header));
+        self.headers.retain(|header| !self.unfit.contains_key(header));
         let too_many = self.headers.split_off(FIELDS_MAX.min(self.headers.len()));
         for columns in groups {
             columns.cells.retain(|(header, _)| self.headers.contains(header));

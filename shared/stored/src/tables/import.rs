@@ -4,19 +4,19 @@ use super::changes::supersede;
 use super::fitting::Fitting;
 use super::writing::{ATTEMPTS_MAX, Draft, Writer, too_large};
 use super::{ColumnCache, StoredTable, Tables, malformed};
+use crate::migrate::SingleRows;
 use crate::{Catalogue, Cluster, ServiceResult, request_error};
 use api::OtherVersions;
 use base::ids::{DocumentId, Hash};
 use base::limits;
 use base::paths::are_alike;
 use catalogue::identity::{Doubt, InDoubt, Intent, Verdict};
-use catalogue::reserved::is_named_after_field;
 use catalogue::{Edit, Fields, Home, Place, Placement, Rights};
 use node::api::{ErrorCode, Request, RequestError};
-use node::sources::{TABLE, may_be_one_table};
-use node::state_machine::{Document, Origin, Retention, TextFields};
+use node::state_machine::{Document, Origin, Retention};
 use questions::fields::{is_same_field, value_of};
 use questions::report::counted;
+use rows::labels::{may_be_one_table, sheet_of};
 use rows::{Columns, GroupRecord, Leaving, NewGroup, Paired, Pairing, Table, TableRecord, Tally};
 use std::ops::Range;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct NewTable {
     pub name: String,
-    /// See [`node::sources::TableNames`].
+    /// See [`rows::labels`].
     pub label: String,
     /// The headers of the columns that become its texts.
     pub text_columns: Vec<String>,
@@ -65,6 +65,8 @@ pub struct Imported {
     /// The file's rows in their order, and whether each was stored already. Empty if there are too many for an answer.
     pub rows: Vec<(DocumentId, bool)>,
     pub is_unchanged: bool,
+    /// Whether nothing was stored, because a person has deleted this table from its project.
+    pub is_withdrawn: bool,
     pub versions: OtherVersions,
     pub trashed: usize,
     pub notes: Vec<String>,
@@ -85,44 +87,6 @@ pub struct Import<C: Cluster> {
     columns: Vec<Columns>,
     texts: Vec<Range<u32>>,
     column_bytes: usize,
-}
-
-/// Whether an earlier release has stored this table row by row. Only rows that are stored alike can replace those.
-pub fn has_single_rows(catalogue: &Catalogue, file: &str, label: &str) -> bool {
-    let is_this = |table: &str| {
-        may_be_one_table(table, label) || table.strip_prefix(label).is_some_and(|rest| rest.starts_with(" ("))
-    };
-    // Beside its groups, single rows come from a download, and are only copies.
-    if catalogue.tables.stored.iter().any(|table| table.text.expires_at.is_none() && is_this(table.label())) {
-        return false;
-    }
-
-    let no_fields = TextFields::new();
-    catalogue.texts.iter().filter(|text| text.expires_at.is_none()).any(|text| {
-        let fields = catalogue.fields.get(&text.id).unwrap_or(&no_fields);
-        match (fields.get(TABLE), text.name.rsplit_once(", row ")) {
-            (Some(table), Some(_)) => is_this(table),
-            (None, Some((own, _))) => are_alike(own, file),
-            // A whole column has the label too. A row's name is a cell, or the start of a long one.
-            (Some(table), None) => {
-                let begins_cell =
-                    |(name, cell): (&String, &String)| name != TABLE && cell.starts_with(&text.name);
-                is_this(table) && (is_named_after_field(&text.name, fields) || fields.iter().any(begins_cell))
-            }
-            // Release 0.3.0 recorded nothing else of a row that is named after a cell.
-            (None, None) => {
-                text.origin.as_ref().is_some_and(|origin| origin.reader < FIRST_LABELLING_READER)
-                    && is_named_after_field(&text.name, fields)
-            }
-        }
-    })
-}
-
-/// The version of the readers in the first release that recorded the table of each row.
-const FIRST_LABELLING_READER: u16 = 5;
-
-pub(super) fn sheet_of(label: &str) -> Option<&str> {
-    Some(label.rsplit_once(", column ")?.0.rsplit_once(", sheet ")?.1)
 }
 
 pub(super) fn have_same_columns(table: &StoredTable, label: &str, text_columns: &[String]) -> bool {
@@ -175,10 +139,7 @@ impl NewTable {
 
     fn home(&self, tables: &Tables) -> Option<Home> {
         match self.placement.clone() {
-            Placement::File { file, intent: Intent::Add(InDoubt::KeepBoth) } => {
-                Some(Home::File { file, compared: None })
-            }
-            Placement::File { file, .. } => Some(Home::File { file, compared: Some(tables.ids()) }),
+            Placement::File { file, .. } => Some(Home::File { file, compared: tables.ids() }),
             Placement::Project { reading, part } => Some(Home::Project { reading, part }),
             Placement::HandIn { .. }
             | Placement::DownloadedHandIn(_)
@@ -294,21 +255,23 @@ impl<C: Cluster> Import<C> {
                 return Ok(Ok(imported));
             }
 
-            let earlier = match self.new.placement {
-                Placement::File { file, intent }
-                    if !is_repeated && intent != Intent::Add(InDoubt::KeepBoth) =>
-                {
-                    match self.new.verdict(tables, (file, intent), Some(&|| self.pairing.likeness())) {
-                        Verdict::Add { .. } => Vec::new(),
-                        Verdict::Succeed(earlier) => earlier,
-                        Verdict::Ask(doubt) => return Ok(Err(doubt)),
-                    }
-                }
-                _ => Vec::from_iter(self.base),
+            let earlier = match self.earlier_tables(tables, is_repeated) {
+                Ok(earlier) => earlier,
+                Err(doubt) => return Ok(Err(doubt)),
             };
 
             let target = self.base.filter(|base| earlier.contains(base)).or(earlier.first().copied());
-            let (draft, imported, tally) = self.plan(tables, target, (&columns, &texts), origin.clone())?;
+            let single_rows = SingleRows::of(&catalogue, &self.new, &columns).filter(|_| target.is_none());
+            if let Some(doubt) = single_rows.as_ref().and_then(|rows| rows.doubt(&self.new)) {
+                return Ok(Err(doubt));
+            }
+
+            let (mut draft, mut imported, mut tally) =
+                self.plan(tables, target, (&columns, &texts), origin.clone())?;
+            if let Some(rows) = single_rows {
+                rows.pass_on_fields(&mut draft.table, &self.new, &mut tally);
+                draft.former_rows = rows.ids();
+            }
             if is_repeated && !imported.is_unchanged {
                 return Err(request_error(
                     ErrorCode::Reused,
@@ -322,6 +285,7 @@ impl<C: Cluster> Import<C> {
             } else {
                 self.writer.commit(tables, draft).await?
             };
+            imported.is_withdrawn = report.as_ref().is_some_and(|report| report.is_withdrawn);
             outcome = Some((imported, tally, earlier));
             if let Some(report) = report {
                 is_done = true;
@@ -336,11 +300,25 @@ impl<C: Cluster> Import<C> {
             supersede(&self.cluster, &self.cache, tables, (self.new.rights, Leaving::AsVersions), &mut tally)
                 .await?;
         }
-        notes.extend(notes_on_typed_values(&tally));
+        notes.extend(notes_on(&tally));
         imported.notes = notes;
         imported.trashed = tally.trashed;
         imported.versions = versions_of(tally);
         Ok(Ok(imported))
+    }
+
+    /// The tables that the file replaces, now that all its rows are known.
+    fn earlier_tables(&self, tables: &Tables, is_repeated: bool) -> Result<Vec<DocumentId>, Doubt> {
+        match self.new.placement {
+            Placement::File { file, intent } if !is_repeated && intent != Intent::Add(InDoubt::KeepBoth) => {
+                match self.new.verdict(tables, (file, intent), Some(&|| self.pairing.likeness())) {
+                    Verdict::Add { .. } => Ok(Vec::new()),
+                    Verdict::Succeed(earlier) => Ok(earlier),
+                    Verdict::Ask(doubt) => Err(doubt),
+                }
+            }
+            _ => Ok(Vec::from_iter(self.base)),
+        }
     }
 
     /// The stored table of which a download has nothing new. It may have been corrected since, and stays as it is.
@@ -362,7 +340,15 @@ impl<C: Cluster> Import<C> {
         let notes = vec![
             "the room has this table already, and keeps its own fields; to get those of the download, delete the table first".to_owned(),
         ];
-        Some(Imported { table: table.id, rows, is_unchanged: true, versions, trashed: 0, notes })
+        Some(Imported {
+            table: table.id,
+            rows,
+            is_unchanged: true,
+            is_withdrawn: false,
+            versions,
+            trashed: 0,
+            notes,
+        })
     }
 
     /// Plans the next version of the `target`, or else a new table. The new groups have these `columns` and `texts`.
@@ -402,6 +388,13 @@ impl<C: Cluster> Import<C> {
             tally.replaced = table.drop_repeated(tally.replaced);
         }
 
+        if target.is_none()
+            && let Some(original) = self.new.original(tables, &|| self.pairing.likeness())
+        {
+            let pairs = rows.iter().zip(original.current_rows()).map(|((own, _), theirs)| [*own, theirs]);
+            table.add_copies(original, pairs);
+        }
+
         // A new value for the whole table is a later statement than what was typed for its rows.
         for (name, given) in &self.new.fields {
             if target.is_some() && value_of(&table.fields, name) != Some(&given.value) {
@@ -418,6 +411,7 @@ impl<C: Cluster> Import<C> {
             table: table.id,
             rows: listed.map(|(row, was_stored)| (table.id_of(*row), *was_stored)).collect(),
             is_unchanged,
+            is_withdrawn: false,
             versions: OtherVersions::default(),
             trashed: 0,
             notes: Vec::new(),
@@ -438,6 +432,7 @@ impl<C: Cluster> Import<C> {
             home: self.new.home(tables),
             fields: self.new.fields.clone(),
             origin: Some(origin),
+            former_rows: Vec::new(),
             has_other_rows: !is_unchanged,
             has_lost_rows: tally.trashed > 0,
         };
@@ -445,7 +440,7 @@ impl<C: Cluster> Import<C> {
     }
 }
 
-fn notes_on_typed_values(tally: &Tally) -> impl Iterator<Item = String> {
+fn notes_on(tally: &Tally) -> impl Iterator<Item = String> {
     let left_behind = tally.left_behind.iter().map(|(name, rows)| {
         let rows = counted(*rows as u64, "row");
         format!("the field \"{name}\" of {rows} was not passed on, because no row of the file is certain to be the same")
@@ -454,7 +449,11 @@ fn notes_on_typed_values(tally: &Tally) -> impl Iterator<Item = String> {
         let rows = counted(*rows as u64, "row");
         format!("the typed field \"{name}\" of {rows} has given way to a new value in the file")
     });
-    left_behind.chain(overwritten)
+    let left_out = (tally.left_out > 0).then(|| {
+        let rows = counted(tally.left_out as u64, "row");
+        format!("left out: {rows} that somebody has deleted in the room, and that the file still has")
+    });
+    left_behind.chain(overwritten).chain(left_out)
 }
 
 /// Each list is cut to the length that an answer can have.

@@ -3,10 +3,11 @@
 use super::{StoredTable, Tables, malformed};
 use crate::chosen::AllFields;
 use crate::cluster::{joined, read_each, unexpected_reply};
-use crate::{Catalogue, Cluster, ServiceResult};
+use crate::{Catalogue, Cluster, ServiceResult, migrate};
 use base::ids::Hash;
+use catalogue::Place;
 use node::api::{ErrorCode, ListedTable, Reply, Request, TableListing};
-use node::sources::own_fields;
+use node::identities::Identities;
 use node::state_machine::{BlockRef, Document};
 use parking_lot::Mutex;
 use questions::row_groups::{RowList, SourceTable};
@@ -34,16 +35,17 @@ pub struct Listing {
     /// By id. A table is one of them.
     pub texts: Vec<Document>,
     pub fields: AllFields,
+    pub identities: Identities,
     pub tables: TableListing,
 }
 
 impl Listing {
     pub fn of(reply: Reply) -> ServiceResult<Listing> {
-        let Reply::Texts { version, documents, fields, tables } = reply else {
+        let Reply::Texts { version, documents, fields, identities, tables } = reply else {
             return Err(unexpected_reply());
         };
         let tables = TableListing::decode(&tables).ok_or_else(unexpected_reply)?;
-        Ok(Listing { version, texts: documents, fields, tables })
+        Ok(Listing { version, texts: documents, fields, identities, tables })
     }
 
     pub async fn read<C: Cluster>(cluster: &C) -> ServiceResult<Listing> {
@@ -52,7 +54,7 @@ impl Listing {
 
     /// Reads the columns that the cache lacks.
     pub async fn load<C: Cluster>(self, cluster: &C, cache: &ColumnCache) -> ServiceResult<Catalogue> {
-        let Listing { version, mut texts, mut fields, tables: listing } = self;
+        let Listing { version, mut texts, mut fields, mut identities, tables: listing } = self;
         let mut stubs: Vec<Document> = texts.extract_if(.., |text| text.is_table()).collect();
         let mut tables = Tables {
             trashed: listing.trashed,
@@ -69,11 +71,14 @@ impl Listing {
             let starts = listed.stored.record.block_starts();
             let mut stored =
                 StoredTable { text: stubs.swap_remove(at), listed, has_revived_rows: false, starts };
-            let own = own_fields(fields.remove(&stored.text.id).as_ref());
+            let own = fields.remove(&stored.text.id).unwrap_or_default();
             match read_columns(cluster, &stored, cache).await {
                 Ok(columns) => {
                     let mut source =
                         source_of(&stored, own, columns.iter().map(|(_, columns)| columns.clone()));
+                    if matches!(stored.listed.place, Place::Project { .. }) {
+                        source.table.withdraw(&stored.listed.edits);
+                    }
                     stored.has_revived_rows = source.table.fold(&stored.listed.edits);
                     sources.push(source);
                     known.extend(columns);
@@ -87,11 +92,18 @@ impl Listing {
         }
 
         *cache.0.lock() = known;
+        tables.comparisons = migrate::compare(
+            &listing.uncompared,
+            (&tables.stored, &mut sources),
+            (&texts, &fields),
+            &mut identities,
+        );
         tables.rows = Arc::new(RowList::new(sources));
         Ok(Catalogue {
             version,
             texts,
             fields: Arc::new(fields),
+            identities: Arc::new(identities),
             tables: Arc::new(tables),
             transcripts: listing.transcripts,
             ..Catalogue::default()
@@ -159,19 +171,22 @@ fn source_of(
     fields: rows::Values,
     columns: impl Iterator<Item = Arc<Columns>>,
 ) -> SourceTable {
-    let ListedTable { id, stored: table, .. } = &stored.listed;
+    let ListedTable { id, stored: table, copies, .. } = &stored.listed;
     let record = &table.record;
     let groups = record.groups.iter().zip(columns).map(|(record, columns)| Group {
         record: *record,
         columns,
         is_changed: false,
     });
+    let groups: Vec<Group> = groups.collect();
 
     let table = Table {
         id: *id,
         name: stored.text.name.clone(),
         fields,
-        groups: groups.collect(),
+        withdrawn: groups.first().map(|first| first.columns.withdrawn.clone()).unwrap_or_default(),
+        groups,
+        copies: copies.clone(),
         last_serial: record.last_serial,
     };
     SourceTable {

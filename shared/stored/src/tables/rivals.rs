@@ -5,12 +5,33 @@ use super::import::{NewTable, have_same_columns};
 use base::ids::Hash;
 use base::paths::are_alike;
 use catalogue::identity::{Intent, Rival, Subject, Verdict, decide};
-use catalogue::{Origin, Place};
+use catalogue::{Origin, Place, Placement};
 use node::authorship::AUTHOR;
 use questions::fields::{is_same_field, value_of};
-use rows::Likeness;
+use rows::{Likeness, Table};
+use std::cell::LazyCell;
 
 impl NewTable {
+    /// The stored table of which this new one is a copy: it has the same rows, and the same name or the same file.
+    pub(super) fn original<'a>(&self, tables: &'a Tables, rows: &dyn Fn() -> Likeness) -> Option<&'a Table> {
+        let file = if let Placement::File { file, .. } = self.placement { file } else { None };
+        let content = LazyCell::new(|| rows().content);
+        let contradicts = |table: &Table| {
+            let mut given = self.fields.iter().filter(|(_, field)| field.origin != Origin::Read);
+            given
+                .any(|(name, field)| value_of(&table.fields, name).is_some_and(|known| *known != field.value))
+        };
+
+        let all = tables.stored.iter().zip(tables.rows.tables().iter().map(|source| &source.table));
+        let mut originals = all.filter(|(stored, table)| {
+            (are_alike(&stored.text.name, &self.name) || file.is_some() && stored.listed.place.file() == file)
+                && have_same_columns(stored, &self.label, &self.text_columns)
+                && !contradicts(table)
+                && Likeness::of(table.digests()).content == *content
+        });
+        originals.next().map(|(_, table)| table)
+    }
+
     /// `rows` is `None` until the whole file has been read.
     pub(super) fn verdict(
         &self,

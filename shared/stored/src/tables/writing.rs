@@ -47,6 +47,8 @@ pub(super) struct Draft<'a> {
     /// Those of all rows. Only a version with a home changes them.
     pub fields: Fields,
     pub origin: Option<Origin>,
+    /// See [`Upload::former_rows`].
+    pub former_rows: Vec<DocumentId>,
     pub has_other_rows: bool,
     pub has_lost_rows: bool,
 }
@@ -180,15 +182,18 @@ impl<C: Cluster> Writer<C> {
 
         let fields = std::mem::take(&mut draft.fields);
         let origin = draft.origin.take();
-        let details = Upload::new(Placement::Table(Box::new(version_of(tables, draft, &groups)?)), fields);
+        let copied_rows = std::mem::take(&mut draft.table.copies);
+        let former_rows = std::mem::take(&mut draft.former_rows);
+        let placement = Placement::Table(Box::new(version_of(tables, draft, &groups)?));
+        let details = Upload { copied_rows, former_rows, ..Upload::new(placement, fields) };
         self.drain_to(0).await?;
         self.describe(details.clone()).await?;
 
         let outcome = self.cluster.send(Request::FinishUpload { upload: self.upload, origin }).await;
         self.is_committed = outcome.is_ok();
         match outcome {
-            Ok(Reply::Placed { report, .. }) => Ok(Some(*report)),
-            Ok(_) => Ok(Some(Report::default())),
+            Ok(Reply::Placed { report, .. } | Reply::Edited(report)) => Ok(Some(*report)),
+            Ok(_) => Err(unexpected_reply()),
             Err(error) if error.code == ErrorCode::Conflict => {
                 // A finished upload takes no further blocks until it is described again.
                 self.describe(details).await?;
@@ -260,6 +265,13 @@ impl<C: Cluster> Writer<C> {
             texts: shifted(texts),
             columns: 0..0,
         }));
+
+        for (number, Placed { group, .. }) in placed.iter_mut().enumerate() {
+            let withdrawn = if number == 0 { &draft.table.withdrawn[..] } else { &[] };
+            if group.columns.withdrawn != withdrawn {
+                group.columns_mut().withdrawn = withdrawn.to_vec();
+            }
+        }
 
         for Placed { group, columns, .. } in placed.iter_mut().filter(|placed| placed.group.is_changed) {
             // A value that was overwritten stays in its dictionary until the rows are selected.

@@ -2,6 +2,7 @@
 //!
 //! Its files have names that every system accepts. A hidden index has what restores the same room: names, fields, labels and rounds.
 
+mod migrate;
 mod stream;
 mod table;
 #[cfg(test)]
@@ -24,7 +25,7 @@ use zip::ZipArchive;
 const INDEX: &str = ".wordraft-room-2.json";
 
 /// The names of the index in all versions. Later versions have only added optional keys to its entries.
-const INDEXES: [&str; 2] = [INDEX, ".wordraft-room-1.json"];
+const INDEXES: [&str; 2] = [INDEX, migrate::INDEX];
 
 const FIELDS: &str = "fields.csv";
 
@@ -51,6 +52,12 @@ pub struct Entry {
     /// Set if a pupil has handed it in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hand_in: Option<HandIn>,
+    /// The label of the table from which a text was read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub read_from: Option<String>,
+    /// Whether it counts only once together with an equal text that precedes it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_be_copy: bool,
     /// Set for a table.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub table: Option<TableEntry>,
@@ -76,7 +83,11 @@ pub(crate) fn index_of(package: &mut Package) -> Result<Option<Vec<Entry>>, Refu
         file.take(limits::FILE_BYTES_MAX).read_to_end(&mut json)?;
     }
 
-    let index = parse_index(&json)?;
+    let mut index = parse_index(&json)?;
+    if name == migrate::INDEX {
+        migrate::convert(&mut index);
+    }
+
     let known: BTreeSet<&str> = index.iter().map(|entry| entry.file.as_str()).collect();
     let is_known = |name: &str| {
         known.contains(name) || is_for_people(name) || !crate::detection::containers::is_user_file(name)
@@ -120,7 +131,12 @@ impl Reader<'_> {
         let mut notes = self.request.unused(false, String::new(), false);
         notes.extend(self.request.unused_encoding(&None.into()));
         let labels = entry.labels.as_deref().map(Labels::of_lines);
-        let downloaded = Some(Box::new(DownloadedText { labels, hand_in: entry.hand_in }));
+        let downloaded = Some(Box::new(DownloadedText {
+            labels,
+            hand_in: entry.hand_in,
+            table: entry.read_from,
+            may_be_copy: entry.may_be_copy,
+        }));
         Ok(self.texts.end(Metadata {
             encoding: None,
             notes,

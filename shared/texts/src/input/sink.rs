@@ -67,6 +67,10 @@ pub struct DownloadedText {
     pub labels: Option<Labels>,
     /// Set if a pupil has handed it in.
     pub hand_in: Option<HandIn>,
+    /// The label of the table from which it was read.
+    pub table: Option<String>,
+    /// Whether it counts only once together with an equal text that precedes it.
+    pub may_be_copy: bool,
 }
 
 /// The round and the pupil of a text in a room's download.

@@ -214,7 +214,9 @@ async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, Js
         is_encoding_doubtful: false,
         foreign: Vec::new(),
         fields: Default::default(),
+        table: None,
         labels: None,
+        may_be_copy: false,
         hand_in: None,
     };
     let without_mark = match content {

@@ -221,10 +221,10 @@ impl Controller {
                 if let (
                     Some(Ok(Reply::Documents(documents))),
                     Some(Ok(Reply::Jobs(jobs))),
-                    Some(Ok(Reply::Fields(fields))),
+                    Some(Ok(Reply::Fields(fields, identities))),
                 ) = lists
                 {
-                    controller.dispatch(Action::Loaded { documents, jobs, fields });
+                    controller.dispatch(Action::Loaded { documents, jobs, fields, identities });
                     controller.0.loading.take();
                 } else {
                     TimeoutFuture::new(LOADING_PAUSE_MS).await;

@@ -21,8 +21,6 @@ const UNDO_TIME_MS: u32 = 8000;
 /// A row that someone else has deleted meanwhile never returns.
 const FOCUS_ATTEMPTS_MAX: u32 = 100;
 
-const DELETED_AT_ONCE: usize = 128;
-
 /// A deletion that can still be undone. Dropping it cancels it.
 pub struct Pending {
     copies: Vec<DocumentId>,
@@ -87,37 +85,25 @@ impl Controller {
     }
 
     async fn carry_out_deletion(&self, document: DocumentId) {
-        let Some(Pending { copies, _listeners: listeners, .. }) = self.deletions().remove(&document) else {
-            return;
-        };
-        // The browser goes on asking before it closes the page, while requests remain to be sent.
-        let _listeners = listeners.filter(|_| copies.len() > DELETED_AT_ONCE);
+        let Some(Pending { copies, .. }) = self.deletions().remove(&document) else { return };
         self.dispatch(Action::Deleting(document, Deletion::Requested));
 
-        let delete = async |document| {
-            let ask = || self.ask(Request::DeleteDocument { document });
-            match ask().await {
-                // A class is counted again whenever its texts change, which blocks deletions for a moment.
-                Some(Err(error)) if error.code == ErrorCode::Conflict => {
-                    TimeoutFuture::new(1000).await;
-                    ask().await
-                }
-                answer => answer,
-            }
-        };
+        let delete = || self.ask(Request::DeleteTexts { ids: copies.clone(), keeps_results: false });
+        let mut answer = delete().await;
 
-        // Many at once, because the page may be closing.
-        for some in copies.chunks(DELETED_AT_ONCE) {
-            for answer in join_all(some.iter().map(|&document| delete(document))).await {
-                match answer {
-                    Some(Ok(_)) => continue,
-                    // Another member was faster.
-                    Some(Err(error)) if error.code == ErrorCode::NotFound => continue,
-                    Some(Err(error)) => self.complain(&error),
-                    None => {}
-                }
-                return self.dispatch(Action::Kept(document));
-            }
+        // A class is counted again whenever its texts change, which blocks deletions for a moment.
+        if matches!(&answer, Some(Err(error)) if error.code == ErrorCode::Conflict) {
+            TimeoutFuture::new(1000).await;
+            answer = delete().await;
         }
+
+        match answer {
+            Some(Ok(_)) => return,
+            // Another member was faster.
+            Some(Err(error)) if error.code == ErrorCode::NotFound && copies.len() == 1 => return,
+            Some(Err(error)) => self.complain(&error),
+            None => {}
+        }
+        self.dispatch(Action::Kept(document));
     }
 }

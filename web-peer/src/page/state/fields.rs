@@ -5,11 +5,12 @@ use super::filter::{self, Test};
 use super::usefulness;
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::format::capitalised;
+use api::TABLE_CONDITION;
 use api::TableSummary;
 use api::naming::NameIndex;
 use base::ids::DocumentId;
 use js_sys::JsString;
-use node::sources::{TABLE, is_own_field};
+use node::identities::Identities;
 use node::state_machine::{Document, TextFields};
 use questions::fields::{Scale, ValueKey, number_of};
 use questions::selection::{equality, quoted_equality};
@@ -84,7 +85,7 @@ impl Field {
 
     /// Whether it tells the tables of a room apart. No user has set it.
     pub fn is_table(&self) -> bool {
-        self.name == TABLE
+        self.name == TABLE_CONDITION
     }
 
     pub fn title(&self) -> String {
@@ -215,14 +216,19 @@ pub fn table_title(source: &str) -> &str {
 }
 
 /// The fields that occur in any of these texts or in the summarised rows, the most useful first.
-pub fn fields_of(texts: &[Rc<Document>], said: &AllFields, summary: Option<&TableSummary>) -> Vec<Field> {
+pub fn fields_of(
+    texts: &[Rc<Document>],
+    (said, identities): (&AllFields, &Identities),
+    summary: Option<&TableSummary>,
+) -> Vec<Field> {
     let singles = texts.iter().filter(|text| !text.is_table());
 
     // Most values recur, so they are gathered as they are written before any is parsed.
     let mut written = BTreeMap::<&str, BTreeMap<&str, (Vec<DocumentId>, usize)>>::new();
     for text in singles.clone() {
-        let own = said.get(&text.id).into_iter().flatten();
-        for (name, value) in own.filter(|(name, _)| is_own_field(name) || *name == TABLE) {
+        let own = said.get(&text.id).into_iter().flatten().map(|(name, value)| (name.as_str(), value));
+        let table = identities.table(text.id).map(|origin| (TABLE_CONDITION, &origin.label));
+        for (name, value) in own.chain(table) {
             written.entry(name).or_default().entry(value).or_default().0.push(text.id);
         }
     }
@@ -231,7 +237,9 @@ pub fn fields_of(texts: &[Rc<Document>], said: &AllFields, summary: Option<&Tabl
     let summarised = summary.iter().flat_map(|summary| &summary.fields);
     let cells =
         summarised.clone().flat_map(|field| field.values.iter().map(|it| (&*field.name, &it.value, it.rows)));
-    for (name, value, rows) in cells.chain(tables.clone().map(|table| (TABLE, &table.label, table.rows))) {
+    for (name, value, rows) in
+        cells.chain(tables.clone().map(|table| (TABLE_CONDITION, &table.label, table.rows)))
+    {
         written.entry(name).or_default().entry(value).or_default().1 += rows;
     }
 
@@ -357,7 +365,11 @@ pub mod tests {
             let of_text = fields.entry(DocumentId::from_bytes([*id; 10])).or_default();
             of_text.insert((*name).to_owned(), (*value).to_owned());
         }
-        fields_of(&[text(1, "emma"), text(2, "hard times"), text(3, "Charles")], &fields, None)
+        fields_of(
+            &[text(1, "emma"), text(2, "hard times"), text(3, "Charles")],
+            (&fields, &Identities::default()),
+            None,
+        )
     }
 
     /// The cells are separated by semicolons. Each row's id is its number.
@@ -367,7 +379,11 @@ pub mod tests {
             let filled = header.split(';').zip(row.split(';')).filter(|(_, cell)| !cell.is_empty());
             filled.map(|(name, cell)| (name.to_owned(), cell.to_owned())).collect()
         };
-        fields_of(&texts, &texts.iter().map(|text| text.id).zip(rows.iter().map(cells)).collect(), None)
+        fields_of(
+            &texts,
+            (&texts.iter().map(|text| text.id).zip(rows.iter().map(cells)).collect(), &Identities::default()),
+            None,
+        )
     }
 
     fn shown(values: &[Value]) -> Vec<(&str, usize)> {
@@ -395,7 +411,7 @@ pub mod tests {
         };
         let summary = TableSummary { fields: vec![year], ..TableSummary::default() };
         let said = [(text(1, "").id, [("year".to_owned(), "1815".to_owned())].into())];
-        let fields = fields_of(&[text(1, "emma")], &said.into(), Some(&summary));
+        let fields = fields_of(&[text(1, "emma")], (&said.into(), &Identities::default()), Some(&summary));
         assert_eq!(shown(&fields[0].values), [("1815", 41), ("1820", 2)]);
     }
 

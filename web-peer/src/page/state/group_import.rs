@@ -9,7 +9,8 @@ use super::own_answers::ANSWERS_SCRIPT;
 use super::upload::{StoredText, Taken};
 use crate::client::Client;
 use crate::page::browser::address;
-use crate::page::browser::reading::{Files, Found, InputFile, ReadText};
+use crate::page::browser::lifecycle::Listener;
+use crate::page::browser::reading::{Files, Found, InputFile, Plain, ReadText, Reading};
 use base::ids::DocumentId;
 use base::limits;
 use bridge::Attachment;
@@ -22,11 +23,12 @@ use futures_channel::oneshot;
 use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, RequestError};
-use node::sources::TableNames;
+use rows::labels::Labeller;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::pin::pin;
 use web_sys::MessageChannel;
+use words::Mode;
 use yew::platform::spawn_local;
 
 /// If the node has not dropped an abandoned upload by then, it does so when that has been idle for long enough.
@@ -76,7 +78,7 @@ fn not_loaded(why: String) -> Ended {
 }
 
 /// The import of the files that were chosen together.
-pub(super) struct GroupImport {
+struct GroupImport {
     controller: Controller,
     /// It is taken when the import is dropped.
     storing: Option<Files>,
@@ -91,12 +93,57 @@ pub(super) struct GroupImport {
 }
 
 /// What a file has besides its tables.
-pub(super) struct Rest {
-    pub stored: Vec<Taken>,
-    pub found: Vec<Found>,
+struct Rest {
+    stored: Vec<Taken>,
+    found: Vec<Found>,
 }
 
 impl Controller {
+    /// Like [`Controller::count`], for files whose rows are texts. `expected` is the number of those, as far as it is known.
+    pub fn import(&self, files: Vec<InputFile>, expected: usize, mode: Mode) {
+        let Some(client) = self.client() else { return };
+        address::ask_to_keep_storage();
+        self.open(None);
+        self.dispatch(Action::Arrived(Vec::new()));
+
+        self.spawn(async move |controller| {
+            let ask_first = |event: web_sys::Event| event.prevent_default();
+            let _leaving =
+                web_sys::window().map(|window| Listener::new(window.into(), "beforeunload", ask_first));
+            controller.finish_deletions().await;
+
+            let mut taken = Vec::new();
+            let outcome = controller.import_files(&client, &files, expected, &mut taken).await;
+            controller.dispatch(Action::Importing(None));
+            match outcome {
+                Ok(()) | Err(Ended::Cancelled) => controller.count_taken(files, taken, None, mode).await,
+                Err(Ended::Failed(error)) => controller.complain(&error),
+            }
+        });
+    }
+
+    async fn import_files(
+        &self,
+        client: &Client,
+        files: &[InputFile],
+        expected: usize,
+        taken: &mut Vec<Taken>,
+    ) -> Result<(), Ended> {
+        let Some(first) = files.first() else { return Ok(()) };
+        self.dispatch(Action::Importing(Some(TableProgress {
+            name: first.name.clone(),
+            ..TableProgress::default()
+        })));
+
+        let mut import = GroupImport::start(self, client, expected).await?;
+        for at in 0..files.len() {
+            let Rest { mut stored, found } = import.file(files, at).await?;
+            taken.append(&mut stored);
+            self.take_rest(client, (files, at), found, taken).await?;
+        }
+        Ok(())
+    }
+
     /// Imports the tables of some `files` whose other texts have been `taken`: those of a room's download, and those that are read again.
     pub(super) async fn import_rows_of(
         &self,
@@ -116,15 +163,7 @@ impl Controller {
         for file in with_rows {
             let rest = GroupImport::start(self, client, 0).await?.file(files, file).await;
             self.dispatch(Action::Importing(None));
-            let Some(rest) = rest? else {
-                let message = format!("{} is stored row by row, as by an earlier release", files[file].name);
-                return Err(request_error(
-                    ErrorCode::Conflict,
-                    &message,
-                    "delete it, and add its file again",
-                )
-                .into());
-            };
+            let rest = rest?;
             taken.extend(rest.stored);
 
             // A download's refusals are known already.
@@ -140,11 +179,7 @@ impl Controller {
 
 impl GroupImport {
     /// `expected` is the number of rows in all files, as far as it is known.
-    pub async fn start(
-        controller: &Controller,
-        client: &Client,
-        expected: usize,
-    ) -> Result<GroupImport, Ended> {
+    async fn start(controller: &Controller, client: &Client, expected: usize) -> Result<GroupImport, Ended> {
         let (running, cancelled) = oneshot::channel();
         RUNNING.with_borrow_mut(|all| {
             all.retain(|other| !other.is_canceled());
@@ -164,19 +199,19 @@ impl GroupImport {
         })
     }
 
-    /// Imports one of the `files`, and asks if its tables may be versions. Returns `None` if the room has to store its rows one by one.
-    pub async fn file(&mut self, files: &[InputFile], at: usize) -> Result<Option<Rest>, Ended> {
+    /// Imports one of the `files`, and asks if its tables may be versions.
+    async fn file(&mut self, files: &[InputFile], at: usize) -> Result<Rest, Ended> {
         let labels = self.labels.clone();
         let rows = self.progress.rows;
         loop {
-            let Some(rest) = self.read(at, &files[at]).await? else { return Ok(None) };
+            let rest = self.read(at, &files[at]).await?;
             let doubts = rest.stored.iter().filter_map(|taken| match taken {
                 Taken::InDoubt { doubt, .. } => Some(doubt),
                 _ => None,
             });
             let doubts: Vec<_> = doubts.collect();
             if doubts.is_empty() {
-                return Ok(Some(rest));
+                return Ok(rest);
             }
 
             // Rows that the stored table has were not uploaded, so the file is read again.
@@ -189,21 +224,21 @@ impl GroupImport {
         }
     }
 
-    async fn read(&mut self, at: usize, file: &InputFile) -> Result<Option<Rest>, Ended> {
+    async fn read(&mut self, at: usize, file: &InputFile) -> Result<Rest, Ended> {
         let choice = file.choice.as_deref().and_then(|choice| serde_json::from_str::<Choice>(choice).ok());
         let Choice { sheet, column, .. } = choice.unwrap_or_default();
-        let label_of = |name: &str| Some(TableNames::new(name, sheet.as_deref(), column.as_ref()?).of(name));
-        let Ok(blob) = &file.blob else { return Ok(None) };
+        let label_of = |name: &str| Some(Labeller::new(name, sheet.as_deref(), column.as_ref()?).of(name));
+        let blob = match &file.blob {
+            Ok(blob) => blob,
+            Err(why) => {
+                let notice = self.controller.build_notice();
+                let found = Reading::default().read(file, Plain::Unreadable(why.clone()), &notice).await;
+                return Ok(Rest { stored: Vec::new(), found });
+            }
+        };
 
         self.progress.name.clone_from(&file.name);
         self.report(true);
-        if let Some(label) = label_of(&file.name) {
-            let check = Step::Check { file: file.name.clone(), label };
-            if !matches!(self.step(check, Attachment::None).await?, Done::Checked(true)) {
-                return Ok(None);
-            }
-        }
-
         let mut reading = Files::start(&self.controller.build_notice()).await.map_err(not_loaded)?;
         let InputFile { name, encoding, choice, .. } = file.clone();
         reading.ask(&ToFiles::ReadGroups { name, encoding, choice }, blob);
@@ -234,7 +269,7 @@ impl GroupImport {
                     self.step(Step::Abandon, Attachment::None).await?;
                     rest.found.push(Found::Refused(why));
                 }
-                (FromFiles::Done, _) => return Ok(Some(rest)),
+                (FromFiles::Done, _) => return Ok(rest),
                 _ => return Err(stopped()),
             }
         }
@@ -292,7 +327,6 @@ impl GroupImport {
             name: text.name,
             namesakes: text.namesakes,
             file,
-            row: None,
             guess,
             report: Box::default(),
         }))

@@ -29,6 +29,7 @@ impl Changed {
                 self.jobs.insert(*id);
             }
             Event::Fields(texts) => self.fields.extend(texts.keys()),
+            Event::Identities(texts) => self.fields.extend(texts.0.keys()),
             Event::Cluster(_) | Event::Progress(_) | Event::Happened(_) | Event::Fatal(_) => {}
         }
     }
@@ -77,7 +78,12 @@ mod tests {
     }
 
     fn loaded(documents: Vec<Document>) -> Action {
-        Action::Loaded { documents, jobs: Vec::new(), fields: BTreeMap::new() }
+        Action::Loaded {
+            documents,
+            jobs: Vec::new(),
+            fields: BTreeMap::new(),
+            identities: Default::default(),
+        }
     }
 
     #[wasm_bindgen_test]

@@ -34,7 +34,6 @@ pub mod sentences;
 pub mod sharing;
 pub mod slow_count;
 pub mod stand_ins;
-pub mod table_import;
 pub mod table_questions;
 pub mod top_words;
 pub mod upkeep;

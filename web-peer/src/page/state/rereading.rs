@@ -10,7 +10,6 @@ use api::ROUND_FIELD;
 use base::ids::DocumentId;
 use bridge::files::Choice;
 use js_sys::Uint8Array;
-use node::sources::{TABLE, own_fields};
 use node::state_machine::Document;
 use texts::Genre;
 use wasm_bindgen_futures::JsFuture;
@@ -26,10 +25,8 @@ pub fn reading_as(genre: Genre) -> Choice {
 
 /// Only their table, their folder or their pupil replaces the others.
 pub fn may_reread(model: &Model, id: DocumentId) -> bool {
-    let has_owner = model
-        .fields
-        .get(&id)
-        .is_some_and(|fields| fields.contains_key(TABLE) || fields.contains_key(ROUND_FIELD));
+    let has_owner = model.identities.table(id).is_some()
+        || model.fields.get(&id).is_some_and(|fields| fields.contains_key(ROUND_FIELD));
     !has_owner && model.documents.get(&id).is_some_and(|text| !text.is_table() && !is_of_folder(text))
 }
 
@@ -47,7 +44,7 @@ impl Controller {
         let mut fields = Vec::new();
         for id in ids.iter().filter(|id| may_reread(model, **id)) {
             texts.push(model.documents[id].clone());
-            fields.push(own_fields(model.fields.get(id)));
+            fields.push(model.fields.get(id).cloned().unwrap_or_default());
         }
         let choice = serde_json::to_string(&reading_as(genre)).ok();
 

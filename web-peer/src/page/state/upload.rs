@@ -2,7 +2,7 @@
 
 use super::adding::Files;
 use super::controller::Controller;
-use super::doubts::UNANSWERED;
+use super::doubts::{KEEP_BOTH, UNANSWERED};
 use super::group_import::Ended;
 use super::model::{Action, Arrival, EncodingQuestion, PendingTable, Problem, Upload};
 use crate::client::Client;
@@ -16,7 +16,6 @@ use base::limits;
 use bridge::files::{Choice, RefusedFile};
 use bridge::{UploadOptions, UploadProgress, Uploaded};
 use catalogue::identity::{Doubt, Intent};
-use catalogue::reserved::{is_of_table, is_own_field};
 use catalogue::{Container, Field, Origin, Placement, Report, Rights, Upload as Details};
 use futures_util::future::{AbortHandle, Abortable};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -31,7 +30,7 @@ use yew::Callback;
 const UPLOADS_AT_ONCE: usize = 4;
 
 /// Small uploads mostly wait for round trips and syncs, which concurrent uploads share.
-pub(super) const SMALL_UPLOADS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
+const SMALL_UPLOADS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
 
 /// The maximum number of files named in a message.
 const NAMED_MAX: usize = 20;
@@ -42,8 +41,6 @@ pub(super) struct StoredText {
     /// How many earlier texts of its file have this name.
     pub namesakes: usize,
     pub file: usize,
-    /// Set if it is read from a table. It does not have these fields yet.
-    pub row: Option<TextFields>,
     /// The encoding, and words that would show if that is wrong.
     pub guess: Option<(String, Vec<String>)>,
     pub report: Box<Report>,
@@ -115,7 +112,7 @@ fn has_rows(file: &InputFile) -> bool {
     choice.is_some_and(|choice| choice.by_row)
 }
 
-/// What to say of each text that was `found` in one of the files. Rows get `None`. Given fields take the place of a text's own.
+/// What to say of each text that was `found` in one of the files. Given fields take the place of a text's own.
 fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<Details>>> {
     let files = batch.files;
     let file = &files[at];
@@ -130,15 +127,9 @@ fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<D
 
     let details = |found_text: &Found| {
         let Found::Text((text, content)) = found_text else { return None };
-        if is_of_table(&text.name, &text.fields) {
-            return None;
-        }
-
         let predecessor = file.predecessor(&text.name, text.namesakes);
-        let mut own = text.fields.clone();
-        own.retain(|name, _| is_own_field(name));
-        let mut fields =
-            given.map_or_else(|| Origin::Unknown.of(own), |given| Origin::Typed.of(given.clone()));
+        let mut fields = given
+            .map_or_else(|| Origin::Unknown.of(text.fields.clone()), |given| Origin::Typed.of(given.clone()));
         // Someone who adds many texts at once has usually collected them.
         if let (1, 1, Some(value)) = (files.len(), found.len(), person::name())
             && may_be_own(file)
@@ -160,7 +151,16 @@ fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<D
             None => Placement::File { file: None, intent: batch.intent },
         };
         let labels = text.labels.clone().map(Into::into);
-        let mut details = Details { placement, fields, container, bytes: Some(content.size()), labels };
+        let mut details = Details {
+            container,
+            bytes: Some(content.size()),
+            labels,
+            table: text.table.clone(),
+            ..Details::new(placement, fields)
+        };
+        if container == Container::Download {
+            details.restore_source(&text.name, text.namesakes, text.may_be_copy);
+        }
         if let Some(hand_in) = text.hand_in.clone().filter(|_| address::is_for_manager()) {
             details.restore_hand_in(hand_in, Rights::All);
         }
@@ -204,14 +204,6 @@ impl Controller {
         }
         let are_accepted =
             !taken.iter().any(|text| matches!(text, Taken::Refused { .. } | Taken::InDoubt { .. }));
-
-        let mut rows = Vec::new();
-        for text in &mut taken {
-            if let Taken::Stored(StoredText { document, row: Some(fields), .. }) = text {
-                rows.push((*document, std::mem::take(fields)));
-            }
-        }
-        self.set_fields(rows).await;
         self.count_taken(files, taken, earlier, mode).await;
         are_accepted
     }
@@ -280,7 +272,7 @@ impl Controller {
         let stored = read.flatten().map(|(file, text, details)| async move {
             match text {
                 Found::Text(mut text) => {
-                    if let Some(title) = files[file].title.as_ref().filter(|_| details.is_some()) {
+                    if let Some(title) = files[file].title.as_ref() {
                         text.0.name.clone_from(title);
                     }
                     self.store(client, file, text, details).await
@@ -299,6 +291,25 @@ impl Controller {
             self.dispatch(Action::FilesDone(file - done.replace(*file)));
         };
         stored.buffered(at_once).inspect_ok(advance).try_collect().await
+    }
+
+    /// Stores what else was `found` in a file whose tables have been imported.
+    pub(super) async fn take_rest(
+        &self,
+        client: &Client,
+        (files, file): (&[InputFile], usize),
+        found: Vec<Found>,
+        taken: &mut Vec<Taken>,
+    ) -> Result<(), RequestError> {
+        let details = details_of(&Batch { files, fields: &[], intent: KEEP_BOTH, only: None }, file, &found);
+        for (found, details) in found.into_iter().zip(details) {
+            match found {
+                Found::Text(text) => taken.push(self.store(client, file, text, details).await?),
+                Found::Refused(why) => taken.push(Taken::Refused { why, file }),
+                Found::Table(_) | Found::Rows => {}
+            }
+        }
+        Ok(())
     }
 
     /// Reads a file, and shows its progress. If the user cancels that, the file has no texts.
@@ -354,7 +365,7 @@ impl Controller {
         taken
     }
 
-    pub(super) async fn upload(
+    async fn upload(
         &self,
         client: &Client,
         file: usize,
@@ -365,7 +376,6 @@ impl Controller {
         let origin = text.origin;
         let guess =
             origin.encoding.clone().filter(|_| text.is_encoding_doubtful).map(|name| (name, text.foreign));
-        let row = details.is_none().then_some(text.fields);
         let name = text.name;
         let options =
             UploadOptions { name: name.clone(), retention: Retention::Keep, origin: Some(origin), details };
@@ -378,7 +388,7 @@ impl Controller {
         if !text.notes.is_empty() {
             self.dispatch(Action::Noted(document, text.notes));
         }
-        Ok(Taken::Stored(StoredText { document, name, namesakes: text.namesakes, file, row, guess, report }))
+        Ok(Taken::Stored(StoredText { document, name, namesakes: text.namesakes, file, guess, report }))
     }
 
     /// Counts what was `taken` of the files, and asks about doubtful encodings. `earlier` is the arrival of which they were read again.
@@ -390,16 +400,14 @@ impl Controller {
         mode: Mode,
     ) {
         let mut documents = Vec::new();
-        let mut rows = BTreeSet::new();
         let mut versions = OtherVersions::default();
         let mut misread = Vec::new();
         let mut refused = Vec::new();
         let mut doubtful = BTreeMap::<Option<String>, Doubtful>::new();
         for text in taken {
             match text {
-                Taken::Stored(StoredText { document, name, namesakes, file, row, guess, mut report }) => {
+                Taken::Stored(StoredText { document, name, namesakes, file, guess, mut report }) => {
                     documents.push(document);
-                    rows.extend(row.map(|_| document));
                     if matches!(files[file].replaces, Some(Replaces::Misread(_))) {
                         let predecessor = files[file].predecessor(&name, namesakes);
                         misread.extend(report.replaced.extract_if(.., |old| Some(*old) == predecessor));
@@ -426,7 +434,6 @@ impl Controller {
             }
         }
         self.name_refused(&refused);
-        versions.append(self.replace_rows(&rows).await);
         self.dispatch(Action::Replaced(versions));
 
         let mut arrival =

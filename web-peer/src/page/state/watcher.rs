@@ -100,7 +100,12 @@ async fn follow(
                 (_, event) => {
                     // The cluster view ends the snapshot.
                     if let Some((documents, jobs)) = first.take() {
-                        dispatch(Action::Loaded { documents, jobs, fields: BTreeMap::new() });
+                        dispatch(Action::Loaded {
+                            documents,
+                            jobs,
+                            fields: BTreeMap::new(),
+                            identities: Default::default(),
+                        });
                     }
                     dispatch(Notice::Event(event).into());
                 }

@@ -99,7 +99,7 @@ impl FakeCluster {
             Request::ListFields { document } => {
                 let mut fields = self.fields.clone();
                 fields.retain(|id, _| document.is_none_or(|document| document == *id));
-                Ok(Reply::Fields(fields))
+                Ok(Reply::Fields(fields, Default::default()))
             }
             Request::SetFields { texts } => {
                 self.fields.extend(texts);
@@ -116,6 +116,7 @@ impl FakeCluster {
                     version: 0,
                     documents,
                     fields: self.fields.clone(),
+                    identities: Default::default(),
                     tables: TableListing::default().encode(),
                 })
             }
@@ -128,16 +129,18 @@ impl FakeCluster {
                 Query::Files { .. } => {
                     catalogue::Answer::Files { folder: None, files: Vec::new(), has_more: false }
                 }
-                Query::TextsOfFile(_) | Query::OtherVersions(_) => catalogue::Answer::Texts(Vec::new()),
+                Query::TextsOfFile(_) | Query::EarlierVersions(_) => catalogue::Answer::Texts(Vec::new()),
             })),
             Request::ListDocuments => Ok(Reply::Documents(self.documents.values().cloned().collect())),
             Request::GetDocument { document } => {
                 let document = self.documents.get(&document).ok_or_else(not_found)?;
                 Ok(Reply::Document(Box::new(document.clone())))
             }
-            Request::DeleteDocument { document } | Request::DeleteDocumentOnly { document } => {
-                self.removed.insert(document);
-                self.documents.remove(&document).map(|_| Reply::Done).ok_or_else(not_found)
+            Request::DeleteDocument { .. } => unreachable!("the server deletes texts in one commit"),
+            Request::DeleteTexts { ids, .. } => {
+                self.documents.retain(|id, _| !ids.contains(id));
+                self.removed.extend(ids);
+                Ok(Reply::Done)
             }
             Request::ReadBlock { block } => {
                 self.blocks.get(&block.hash).cloned().map(Reply::Block).ok_or_else(not_found)

@@ -72,7 +72,7 @@ impl Uploads {
     /// The gossip's timer is enough for the timeouts.
     pub(super) fn release_held(&mut self, context: &mut Context<'_>) {
         for held in std::mem::take(&mut self.held) {
-            let is_held = context.holds_writes || !context.machine.is_converted();
+            let is_held = context.holds_writes || !context.machine.serves_texts();
             if is_held && context.now < held.until {
                 self.held.push(held);
             } else if context.holds_writes {

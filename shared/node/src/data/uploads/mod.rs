@@ -222,7 +222,7 @@ impl Uploads {
         if upload.was_deleted {
             return Err(errors::rejected(Rejection::NoDocument(upload.document)));
         }
-        if context.holds_writes || !context.machine.is_converted() {
+        if context.holds_writes || !context.machine.serves_texts() {
             let until = context.now + context.config.request_timeout;
             self.held.push(Held { request: id, upload: upload_id, origin, until });
             return Ok(None);

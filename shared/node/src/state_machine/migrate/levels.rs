@@ -16,6 +16,8 @@ pub const KEPT_RESULTS: Level = Level::new(5);
 pub const LOCALITY: Level = Level::new(6);
 /// Sources, versions, rounds and the trash are part of the state, and each change to them is one command.
 pub const CATALOGUE: Level = Level::new(7);
+/// Versions, copies and tables are recorded when a text is written, and no field is reserved for them.
+pub const IDENTITIES: Level = Level::new(8);
 
 impl Command {
     /// Returns the level needed to decode the command.
@@ -32,6 +34,8 @@ impl Command {
             | Command::SetPolicy { .. }
             | Command::Report { .. } => RETENTION,
             Command::DeleteDocumentOnly { .. } | Command::RenameDocument { .. } => KEPT_RESULTS,
+            Command::DeleteTexts { .. } => IDENTITIES,
+            Command::Commit { commit, .. } if commit.needs_identities() => IDENTITIES,
             Command::Commit { .. } | Command::Convert { .. } | Command::Evict { .. } => CATALOGUE,
             Command::ChangeKey { change, .. } => match change.operation {
                 KeyOperation::Put { .. } | KeyOperation::Delete => Level::FIRST,

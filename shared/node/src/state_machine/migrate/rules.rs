@@ -1,6 +1,6 @@
 //! The rules by which a command is applied. They change only with the level, so that all members apply an entry alike, however old it is.
 
-use super::levels::{CATALOGUE, LOCALITY, PROGRAMS, RETENTION, SEQUENCES};
+use super::levels::{CATALOGUE, IDENTITIES, LOCALITY, PROGRAMS, RETENTION, SEQUENCES};
 use crate::program::Level;
 use crate::state_machine::StateMachine;
 use base::limits;
@@ -8,7 +8,7 @@ use base::limits;
 const EARLY_STATE_BYTES_MAX: u64 = 128 << 20;
 const EARLY_JOB_DOCUMENTS_MAX: usize = 10_000;
 
-/// From [`Level::FLOOR`] on, all flags are set.
+/// From [`Level::TEXTS`] on, all flags are set.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Rules {
     /// The state has each member's program, and its digest includes the level.
@@ -26,6 +26,7 @@ pub(crate) struct Rules {
     pub aligns_expiry: bool,
     /// Finished jobs are forgotten for their size.
     pub limits_finished_jobs: bool,
+    pub decides_copies: bool,
     pub state_bytes_max: u64,
     pub job_documents_max: usize,
 }
@@ -43,6 +44,7 @@ impl Rules {
             has_catalogue: level >= CATALOGUE,
             aligns_expiry: level >= CATALOGUE,
             limits_finished_jobs: level >= CATALOGUE,
+            decides_copies: level >= IDENTITIES,
             state_bytes_max: if is_early { EARLY_STATE_BYTES_MAX } else { limits::STATE_BYTES_MAX },
             job_documents_max: if is_early { EARLY_JOB_DOCUMENTS_MAX } else { limits::JOB_DOCUMENTS_MAX },
         }

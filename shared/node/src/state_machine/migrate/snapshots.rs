@@ -1,9 +1,10 @@
-//! Decodes the snapshots of versions 5 to 10.
+//! Decodes the snapshots of versions 5 to 11.
 //!
 //! Each version only adds fields at the ends of records. Postcard writes a struct or a tuple as its fields, so the versions share
 //! their types. Maps are read as lists of pairs, which have the same encoding and need less code in the page.
 
 use crate::block::BlockRef;
+use crate::program::Level;
 use crate::state_machine::{
     self, JobKind, JobOptions, JobState, Key, Keys, MemberRecord, Origin, Quarantined, STATE_VERSION,
     Sessions, State, Version,
@@ -19,6 +20,16 @@ use std::collections::BTreeMap;
 
 /// The state before the first entry of a log, in version 5.
 pub(crate) const EMPTY_SNAPSHOT: &[u8] = &[5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+
+/// Version 11 lacks the last two maps of the state. They are empty at its level, so each takes one zero.
+pub(crate) const CUT_BYTES: usize = 2;
+
+/// Gives an encoded state the format of its `level`, which members of an earlier release may have to read.
+pub(crate) fn cut_snapshot(bytes: &mut Vec<u8>, level: Level) {
+    if level < super::levels::IDENTITIES {
+        bytes.truncate(bytes.len() - CUT_BYTES);
+    }
+}
 
 /// Decodes a snapshot of this version, which is one of those below the current format.
 pub(crate) fn decode_snapshot(version: u8, bytes: &[u8]) -> Result<State, DecodeError> {
@@ -60,6 +71,7 @@ pub(crate) fn decode_snapshot(version: u8, bytes: &[u8]) -> Result<State, Decode
             };
             Ok(State { programs, fields, policies, ..first })
         }
+        11 => codec::decode(version, &[bytes, &[0; CUT_BYTES]].concat(), RAFT_SNAPSHOT_BYTES_MAX),
         _ => Err(DecodeError::Version { ours: STATE_VERSION, theirs: version }),
     }
 }

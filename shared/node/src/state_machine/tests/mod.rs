@@ -1,5 +1,6 @@
 mod cache;
 mod fields;
+mod identities;
 mod keys;
 mod old_levels;
 mod policies;

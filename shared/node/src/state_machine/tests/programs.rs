@@ -11,7 +11,7 @@ fn the_level_never_falls() {
     let mut changes = Vec::new();
     let again = Stamped { at: Time::ZERO, by: ME, command: RaiseLevel { level: PROGRAMS } };
     machine.apply(again, &mut changes);
-    assert_eq!((changes, machine.state().programs.level()), (vec![], Level::FLOOR));
+    assert_eq!((changes, machine.state().programs.level()), (vec![], Level::TEXTS));
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn a_command_has_the_version_that_it_needs_and_no_other() {
     assert_eq!((old.encode()[0], new.encode()[0]), (5, 6));
     assert_eq!(Stamped::decode(&new.encode()), Ok(new.clone()));
     assert_eq!(Stamped::decode(&encode(5, &new)), Err(DecodeError::Malformed));
-    assert_eq!(Stamped::decode(&encode(12, &new)), Err(DecodeError::Version { ours: 11, theirs: 12 }));
+    assert_eq!(Stamped::decode(&encode(13, &new)), Err(DecodeError::Version { ours: 12, theirs: 13 }));
 }
 
 fn origin_with_characters() -> Origin {

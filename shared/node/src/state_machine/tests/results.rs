@@ -48,6 +48,20 @@ fn apply(machine: &mut StateMachine, command: Command) -> Vec<Change> {
 }
 
 #[test]
+fn a_deletion_of_several_texts_takes_all_or_none() {
+    let mut machine = StateMachine::empty();
+    run(&mut machine, vec![add(1, Retention::Keep), add(2, Retention::Keep), submit(1, &[2])]);
+    let delete = || DeleteTexts { ids: [1, 9, 2].map(document).into(), keeps_results: false };
+
+    let in_use = Rejection::DocumentInUse { document: document(2), job: job(1) };
+    assert_eq!(run(&mut machine, vec![delete()]), Outcome::Rejected(in_use));
+    assert_eq!(machine.state().documents.len(), 2);
+
+    assert_eq!(run(&mut machine, vec![CancelJob { id: job(1) }, delete()]), Outcome::Done);
+    assert!(machine.state().documents.is_empty());
+}
+
+#[test]
 fn results_go_with_any_of_their_texts_and_leave_their_sums() {
     let mut machine = counted(StateMachine::empty());
     let changes = apply(&mut machine, DeleteDocument { id: document(1) });

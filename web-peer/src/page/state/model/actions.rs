@@ -12,6 +12,7 @@ use crate::page::state::question::Question;
 use api::{OtherVersions, TableSummary};
 use base::ids::{DocumentId, JobId};
 use bridge::UploadProgress;
+use node::identities::Identities;
 use node::state_machine::{Document, Job};
 use std::rc::Rc;
 use yew::Reducible;
@@ -30,6 +31,7 @@ pub enum Action {
         documents: Vec<Document>,
         jobs: Vec<Job>,
         fields: AllFields,
+        identities: Identities,
     },
     UploadStarted(Upload),
     /// With the upload's key.
@@ -75,7 +77,9 @@ impl Reducible for Model {
             Action::Batch(actions) => return actions.into_iter().fold(Rc::new(model), Model::reduce),
             Action::Erased => model = Model { end: Some(End::Erased), ..Model::default() },
             Action::Loading => model.changed = Some(Changed::default()),
-            Action::Loaded { documents, jobs, fields } => model.load(documents, jobs, fields),
+            Action::Loaded { documents, jobs, fields, identities } => {
+                model.load(documents, jobs, fields, identities)
+            }
             Action::UploadStarted(upload) => model.uploads.push(upload),
             Action::UploadProgress(key, progress) => {
                 if let Some(upload) = model.uploads.iter_mut().find(|upload| upload.key == key) {

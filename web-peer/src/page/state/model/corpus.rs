@@ -5,7 +5,6 @@ use crate::page::browser::collation::sort_by_name;
 use crate::page::state::fields::{Fields, fields_of};
 use api::TableShare;
 use base::ids::DocumentId;
-use node::sources::{Import, Sources};
 use node::state_machine::Document;
 use rows::rows_of;
 use std::any::Any;
@@ -32,8 +31,8 @@ pub struct ListedTable {
     pub source: String,
     /// If its rows are stored in groups, this has only the table's own id.
     pub rows: Vec<DocumentId>,
-    /// Set while some rows are missing.
-    pub import: Option<Import>,
+    /// Whether an earlier release has stored only some of its rows.
+    pub is_incomplete: bool,
 }
 
 /// The rows of the list of texts, and the tables among them.
@@ -56,7 +55,11 @@ impl PartialEq for Corpus {
 impl Model {
     pub fn labels(&self) -> &BTreeMap<DocumentId, String> {
         self.corpus.labels.get_or_init(|| {
-            Rc::new(node::authorship::labels(self.single_texts().map(Rc::as_ref), &self.fields))
+            Rc::new(node::authorship::labels(
+                self.single_texts().map(Rc::as_ref),
+                &self.fields,
+                &self.identities,
+            ))
         })
     }
 
@@ -68,7 +71,9 @@ impl Model {
 
     /// The fields of [`Model::texts`], the most useful first.
     pub fn fields_of_texts(&self) -> Fields {
-        cached(&self.corpus.fields, || fields_of(&self.texts(), &self.fields, self.summary.as_deref()))
+        cached(&self.corpus.fields, || {
+            fields_of(&self.texts(), (&self.fields, &self.identities), self.summary.as_deref())
+        })
     }
 
     /// Whether any rows are stored in groups.
@@ -102,14 +107,9 @@ impl Model {
         self.documents.values().filter(|text| !text.is_table())
     }
 
-    pub fn sources(&self) -> Sources<'_> {
-        Sources::new(self.single_texts().map(Rc::as_ref), &self.fields)
-    }
-
     /// All texts but the earlier versions.
     fn current_texts(&self) -> Vec<Rc<Document>> {
-        let replaced = self.sources().replaced();
-        self.documents.values().filter(|text| !replaced.contains_key(&text.id)).cloned().collect()
+        self.documents.values().filter(|text| !self.identities.is_earlier(text.id)).cloned().collect()
     }
 
     fn distinct_texts(&self) -> Vec<Rc<Document>> {
@@ -118,7 +118,7 @@ impl Model {
             texts.retain(|text| text.expires_at.is_none());
         }
         let singles: Vec<&Document> = texts.iter().map(Rc::as_ref).filter(|text| !text.is_table()).collect();
-        let redundant = self.sources().redundant(&singles, &BTreeSet::new());
+        let redundant = self.identities.redundant(&singles, &self.fields, &BTreeSet::new());
         texts.retain(|text| !redundant.contains(&text.id));
         for text in &mut texts {
             self.labels().get(&text.id).inspect(|label| Rc::make_mut(text).name.clone_from(label));
@@ -144,31 +144,25 @@ impl Model {
             let grouped = self.documents.values().filter(|text| text.is_table()).map(|table| ListedTable {
                 source: self.rows_of(table.id).map_or(&table.name, |share| &share.label).clone(),
                 rows: vec![table.id],
-                import: None,
+                is_incomplete: false,
             });
-            let of_singles = self.sources().tables(rows.iter().map(Rc::as_ref)).into_iter();
-            let of_singles = of_singles.map(|table| ListedTable {
-                source: table.source,
-                rows: table.rows,
-                import: table.import,
-            });
-            let mut tables: Vec<ListedTable> = of_singles.chain(grouped).collect();
+            let mut tables = self.tables_of_single_rows(&rows);
+            tables.extend(grouped);
             sort_by_name(&mut tables, |table| &table.source);
             Listing { rows, tables: tables.into_iter().map(Rc::new).collect() }
         })
     }
 
     fn distinct_rows(&self) -> Vec<Rc<Document>> {
-        let sources = self.sources();
         let mut texts = self.current_texts();
         texts.retain(|text| !text.is_table());
         texts.sort_by_cached_key(|text| {
             let by = text.by.as_ref().map(|by| by.id);
             let is_bare = !self.fields.contains_key(&text.id);
             let preference = (text.expires_at.is_some(), is_bare, Reverse(text.added_at), text.id);
-            (text.name.clone(), text.blocks.clone(), by, preference)
+            (text.name.clone(), self.identities.copy_set(text.id), by, preference)
         });
-        texts.dedup_by(|one, other| is_repeated(&sources, one, other));
+        texts.dedup_by(|one, other| self.is_repeated(one, other));
         texts.sort_by_key(|text| self.labels().get(&text.id));
         sort_by_name(&mut texts, |text| &text.name);
         texts
@@ -176,15 +170,15 @@ impl Model {
 
     /// All that these rows of the list stand for: their earlier versions, and then their texts.
     pub fn texts_of_rows(&self, rows: &BTreeSet<DocumentId>) -> Vec<DocumentId> {
-        let sources = self.sources();
-        let mut shared = sources.copies_of(rows);
+        let mut shared = self.identities.copies_of(rows);
         shared.retain(|copy, row| {
-            rows.contains(copy) || is_repeated(&sources, &self.documents[copy], &self.documents[row])
+            let both = self.documents.get(copy).zip(self.documents.get(row));
+            rows.contains(copy) || both.is_some_and(|(copy, row)| self.is_repeated(copy, row))
         });
 
-        let versions = sources
+        let versions = self
+            .identities
             .replaced()
-            .into_iter()
             .filter(|(text, current)| shared.contains_key(current) && !shared.contains_key(text));
         let others = shared.keys().filter(|id| !rows.contains(id));
         versions.map(|(text, _)| text).chain(others.chain(rows).copied()).collect()
@@ -193,7 +187,7 @@ impl Model {
     /// Includes the texts themselves.
     pub fn copies_of(&self, texts: &[Rc<Document>]) -> Vec<DocumentId> {
         let mut ids: BTreeSet<DocumentId> = texts.iter().map(|text| text.id).collect();
-        ids.extend(self.sources().copies_of(&ids).into_keys());
+        ids.extend(self.identities.copies_of(&ids).into_keys());
         ids.into_iter().collect()
     }
 
@@ -208,10 +202,34 @@ impl Model {
             (None, None) => "a text".to_owned(),
         }
     }
-}
 
-/// Whether one person has added the same text twice.
-fn is_repeated(sources: &Sources<'_>, one: &Document, other: &Document) -> bool {
-    let author = |text: &Document| text.by.as_ref().map(|by| by.id);
-    one.name == other.name && sources.are_copies(one, other) && author(one) == author(other)
+    /// Whether one person has added the same text twice.
+    fn is_repeated(&self, one: &Document, other: &Document) -> bool {
+        let author = |text: &Document| text.by.as_ref().map(|by| by.id);
+        let set = self.identities.copy_set(one.id);
+        set.is_some()
+            && set == self.identities.copy_set(other.id)
+            && one.name == other.name
+            && author(one) == author(other)
+    }
+
+    /// The tables whose rows an earlier release has stored one by one. A single text is none, unless more were to come.
+    fn tables_of_single_rows(&self, texts: &[Rc<Document>]) -> Vec<ListedTable> {
+        let mut tables: Vec<ListedTable> = Vec::new();
+        for text in texts {
+            let Some(origin) = self.identities.table(text.id) else { continue };
+            let at = tables.iter().rposition(|table| table.source == origin.label).unwrap_or_else(|| {
+                tables.push(ListedTable {
+                    source: origin.label.clone(),
+                    rows: Vec::new(),
+                    is_incomplete: false,
+                });
+                tables.len() - 1
+            });
+            tables[at].rows.push(text.id);
+            tables[at].is_incomplete |= origin.is_incomplete;
+        }
+        tables.retain(|table| table.rows.len() > 1 || table.is_incomplete);
+        tables
+    }
 }

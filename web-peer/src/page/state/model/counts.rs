@@ -8,7 +8,6 @@ use crate::page::state::question::Question;
 use crate::page::state::{plays, word_rules};
 use base::ids::DocumentId;
 use bridge::files::TextsOfJob;
-use catalogue::reserved::has_successor;
 use node::state_machine::{Job, JobKind, JobState};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -56,7 +55,7 @@ impl Model {
         let is_shown = |job: &&Rc<Job>| !self.went_with_its_text(job);
         (self.selected.and_then(|id| self.jobs.get(&id)).filter(is_shown)).or_else(|| {
             let is_explicit = |job: &&Rc<Job>| !self.common.contains(&job.id) && !job.is_slow();
-            let is_replaced = |text: &DocumentId| self.fields.get(text).is_some_and(has_successor);
+            let is_replaced = |text: &DocumentId| self.identities.is_earlier(*text);
             let is_current = |job: &&Rc<Job>| !job.documents.iter().any(is_replaced);
             let ordered = self.jobs.values().filter(is_shown).filter(is_explicit).filter(is_current);
             let is_own = |job: &Job| job.by.as_ref().is_some_and(|by| self.is_me(by.id));

@@ -8,6 +8,7 @@ use api::TableSummary;
 use base::collections::{map_of, set_of};
 use base::ids::DocumentId;
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
+use node::identities::Identities;
 use node::state_machine::{Document, Job, JobState};
 use rows::is_in_table;
 use std::rc::Rc;
@@ -34,7 +35,13 @@ impl Model {
         }
     }
 
-    pub(super) fn load(&mut self, documents: Vec<Document>, mut jobs: Vec<Job>, fields: AllFields) {
+    pub(super) fn load(
+        &mut self,
+        documents: Vec<Document>,
+        mut jobs: Vec<Job>,
+        fields: AllFields,
+        identities: Identities,
+    ) {
         jobs.iter_mut().for_each(|job| self.unnamed.rename_workers(job));
         let changed = self.changed.take().unwrap_or_default();
         let documents = documents.into_iter().map(|document| (document.id, Rc::new(document)));
@@ -42,6 +49,7 @@ impl Model {
         merge(&mut self.word_lists, lists, &changed.documents);
         merge(Rc::make_mut(&mut self.documents), documents, &changed.documents);
         merge(Rc::make_mut(&mut self.fields), fields, &changed.fields);
+        merge(&mut Rc::make_mut(&mut self.identities).0, identities.0, &changed.fields);
         merge(&mut self.jobs, jobs.into_iter().map(|job| (job.id, Rc::new(job))), &changed.jobs);
 
         self.common = set_of(self.jobs.values().filter(|job| job.is_common()).map(|job| job.id));
@@ -79,7 +87,10 @@ impl Model {
         if let Some(changed) = &mut self.changed {
             changed.note(&event);
         }
-        if matches!(event, Event::DocumentAdded(_) | Event::DocumentRemoved(_) | Event::Fields(_)) {
+        if matches!(
+            event,
+            Event::DocumentAdded(_) | Event::DocumentRemoved(_) | Event::Fields(_) | Event::Identities(_)
+        ) {
             self.note_change();
         }
         match event {
@@ -115,10 +126,12 @@ impl Model {
                 self.word_lists.remove(&id);
                 self.notes.remove(&id);
                 Rc::make_mut(&mut self.fields).remove(&id);
+                Rc::make_mut(&mut self.identities).0.remove(&id);
             }
             Event::Happened(Happening { what: What::LevelRaised { .. }, .. }) if self.is_new_cluster() => {}
             Event::Happened(happening) => self.add_to_timeline(happening),
             Event::Fields(texts) => Rc::make_mut(&mut self.fields).extend(texts),
+            Event::Identities(texts) => Rc::make_mut(&mut self.identities).0.extend(texts.0),
             Event::JobForgotten(id) => {
                 self.jobs.remove(&id);
                 self.common.remove(&id);

@@ -7,6 +7,7 @@ mod events;
 
 pub use actions::Action;
 pub use corpus::{Corpus, ListedTable};
+use node::identities::Identities;
 
 use super::fields::AllFields;
 use super::lists::Changed;
@@ -61,6 +62,7 @@ pub struct Model {
     /// The names of deleted texts that this tab had added.
     pub own_deleted: BTreeMap<DocumentId, String>,
     pub fields: Rc<AllFields>,
+    pub identities: Rc<Identities>,
     /// Of the rows of those tables. It arrives some time after they have changed.
     pub summary: Option<Rc<TableSummary>>,
     /// Increases whenever a text or a field changes.

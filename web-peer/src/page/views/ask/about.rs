@@ -21,7 +21,6 @@ use api::TableSummary;
 use api::client::Request;
 use base::ids::DocumentId;
 use bridge::files::OwnedSheet;
-use node::sources::own_fields;
 use questions::word_list::WordList;
 use questions::{Analysis, Subject as _};
 use std::collections::BTreeSet;
@@ -115,7 +114,7 @@ pub fn use_selection(model: &Model, which: &str) -> Selection {
 /// Of these texts as this tab has them now.
 pub fn fingerprint(model: &Model, texts: &Selected) -> String {
     let mut singles = texts.singles.iter().filter_map(|id| Some(&**model.documents.get(id)?));
-    texts.fingerprint.clone().unwrap_or_else(|| node::sources::fingerprint(&mut singles, &model.fields))
+    texts.fingerprint.clone().unwrap_or_else(|| node::fingerprint(&mut singles, &model.fields))
 }
 
 /// The ids and the names of these texts. A table stands for its selected rows.
@@ -129,8 +128,13 @@ pub fn names_of(model: &Model, texts: &Selected) -> Vec<(DocumentId, String)> {
 
 fn list_of_texts(model: &Model, texts: &Selected) -> OwnedSheet {
     let row = |(id, name): (DocumentId, String)| {
-        let fields: Vec<String> =
-            own_fields(model.fields.get(&id)).iter().map(|(name, value)| format!("{name}={value}")).collect();
+        let fields: Vec<String> = model
+            .fields
+            .get(&id)
+            .into_iter()
+            .flatten()
+            .map(|(name, value)| format!("{name}={value}"))
+            .collect();
         [name, id.to_string(), fields.join("; ")].map(Cell::Text).into()
     };
     let rows = names_of(model, texts).into_iter().map(row).collect();
@@ -347,7 +351,7 @@ pub fn use_about(
 
 /// The tables among these texts whose import has not finished.
 fn incomplete(model: &Model, texts: Option<&BTreeSet<DocumentId>>) -> Option<String> {
-    let tables = model.tables().into_iter().filter(|table| table.import.is_some());
+    let tables = model.tables().into_iter().filter(|table| table.is_incomplete);
     let used =
         tables.filter(|table| texts.is_none_or(|texts| table.rows.iter().any(|row| texts.contains(row))));
     let sources: Vec<String> = used.map(|table| table.source.clone()).collect();

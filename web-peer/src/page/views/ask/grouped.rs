@@ -50,7 +50,10 @@ pub fn Grouped(props: &Props) -> Html {
             let known: Vec<_> = searched
                 .filter_map(|text| model.documents.get(&text.document.parse().ok()?).cloned())
                 .collect();
-            fields_of(&known, &model.fields, None).iter().flat_map(Field::groupings).collect::<Vec<_>>()
+            fields_of(&known, (&model.fields, &model.identities), None)
+                .iter()
+                .flat_map(Field::groupings)
+                .collect::<Vec<_>>()
         });
     let Some(spread) = spread else { return Html::default() };
     if spread.hits == 0 || spread.texts.len().max(spread.range[1] as usize) < 2 {

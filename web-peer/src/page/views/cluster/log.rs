@@ -136,6 +136,10 @@ fn command(model: &Model, logged: &Command) -> String {
         Command::DeleteDocument { id } | Command::DeleteDocumentOnly { id } => {
             format!("Delete {}", model.deleted.get(id).map_or("a text", String::as_str))
         }
+        Command::DeleteTexts { ids, .. } => match ids.last().and_then(|id| model.deleted.get(id)) {
+            Some(name) if ids.len() == 1 => format!("Delete {name}"),
+            _ => format!("Delete {}", texts(ids.len())),
+        },
         Command::SetFields { texts: changed, .. } => format!("Set fields of {}", texts(changed.len())),
         Command::SubmitJob { documents, .. } | Command::SubmitJobOf { documents, .. } => {
             format!("Start counting {}", texts(documents.len()))

@@ -12,7 +12,6 @@ use crate::page::widgets::copyable::CopyButton;
 use crate::page::widgets::markup::{value_in, warning};
 use crate::page::widgets::qr::qr_code;
 use api::{JoinCode, NewRound, ROUND_FIELD, RoundChange, RoundList, RoundState, RoundView, WriterList};
-use catalogue::reserved::round_of;
 use gloo_timers::callback::Timeout;
 use node::authorship::author_in;
 use node::wire::session::Kind;
@@ -31,8 +30,8 @@ pub struct Props {
 /// The current texts of a round, as the names of their pupils. Namesakes have numbers.
 fn handed_in(model: &Model, round: &RoundView) -> Vec<String> {
     let texts = model.texts();
-    let with_fields = texts.iter().filter_map(|text| model.fields.get(&text.id));
-    let own = with_fields.filter(|fields| round_of(fields) == Some(round.round));
+    let is_of_round = |id| model.identities.hand_in(id).is_some_and(|hand_in| hand_in.round == round.round);
+    let own = texts.iter().filter(|text| is_of_round(text.id)).filter_map(|text| model.fields.get(&text.id));
     let mut names: Vec<&str> = own.map(|fields| author_in(fields).unwrap_or("No name")).collect();
     sort_by_name(&mut names, |name| name);
 

@@ -10,7 +10,7 @@ const START_CHARS_MAX: usize = 200;
 
 #[component]
 pub fn Annotations(Props { model, text, on_close, .. }: &Props) -> Html {
-    let add = use_add(model);
+    let add = use_add();
     let name = use_state(String::new);
     let alike = use_memo((model.tables.len(), (*name).clone()), |(_, name)| {
         waiting(model, &|other| other.annotations.iter().any(|it| name.is_empty() || it.name == *name))

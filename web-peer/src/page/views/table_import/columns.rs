@@ -1,6 +1,6 @@
 //! Asks which column of a table has the text.
 
-use super::earlier::Earlier;
+use super::stored_table::Earlier;
 use super::{
     Add, Dialog, Props, beginning_with, interrupted, more_files, previewed, sample, use_add, waiting,
 };
@@ -126,7 +126,7 @@ pub fn Columns(Props { model, table: pending, text, on_close, on_fields }: &Prop
     let headers = |text: &PreviewedText| {
         text.tables.first().map(|table| table.columns.iter().map(|it| it.name.clone()).collect::<Vec<_>>())
     };
-    let add = use_add(model);
+    let add = use_add();
     // Waiting files with the same headers get the same choice.
     let alike = use_memo(model.tables.len(), |_| waiting(model, &|other| headers(other) == headers(text)));
 
@@ -257,7 +257,7 @@ pub fn Columns(Props { model, table: pending, text, on_close, on_fields }: &Prop
                 </p>
             }
             if let Some(begun) = &*begun {
-                <p>{ format!("An interrupted import has stored {}. With the same column, it continues there.", plural(begun.rows.len() as u64, "row", "rows")) }</p>
+                <p>{ format!("An interrupted import has stored {}. With the same column, you can replace them next.", plural(begun.rows.len() as u64, "row", "rows")) }</p>
             }
             { for text.notes.iter().filter(|_| !is_play).map(|note| html! { <p class="quiet">{ capitalised(note) }{ "." }</p> }) }
             <p class="choices">

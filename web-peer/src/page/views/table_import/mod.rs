@@ -3,20 +3,19 @@
 mod annotations;
 mod candidates;
 mod columns;
-mod earlier;
 mod metadata;
+mod stored_table;
 
 use crate::page::browser::address;
 use crate::page::browser::format::plural;
 use crate::page::browser::reading::InputFile;
 use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::model::{Action, ListedTable, Model, ModelProps, PendingTable};
-use crate::page::state::table_import::Interrupted;
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::markup::progress_bar;
 use bridge::files::Choice;
-use earlier::Earlier;
 use std::rc::Rc;
+use stored_table::Earlier;
 use texts::{Preview, PreviewedText, Table};
 use web_sys::HtmlDialogElement;
 use words::Mode;
@@ -105,7 +104,7 @@ pub struct Props {
 
 /// The unfinished import of a file with this name.
 fn interrupted(model: &Model, pending: &PendingTable) -> Option<Rc<ListedTable>> {
-    model.tables().into_iter().find(|table| table.import.is_some() && is_of_file(table, pending))
+    model.tables().into_iter().find(|table| table.is_incomplete && is_of_file(table, pending))
 }
 
 fn is_of_file(table: &ListedTable, pending: &PendingTable) -> bool {
@@ -127,13 +126,12 @@ fn more_files(alike: &[PendingTable]) -> String {
 /// Adds waiting files to the room.
 struct Add {
     controller: Controller,
-    model: UseReducerHandle<Model>,
     mode: Mode,
 }
 
 #[hook]
-fn use_add(model: &UseReducerHandle<Model>) -> Add {
-    Add { controller: use_controller(), model: model.clone(), mode: *use_mode() }
+fn use_add() -> Add {
+    Add { controller: use_controller(), mode: *use_mode() }
 }
 
 impl Add {
@@ -151,7 +149,6 @@ impl Add {
         let tables = tables.to_vec();
         let has_rows = choice.by_row;
         let choice = serde_json::to_string(&choice).ok();
-        let model = self.model.clone();
         let mode = self.mode;
         self.controller.on_click(move |controller| {
             controller
@@ -159,7 +156,7 @@ impl Add {
             let file = |table: &PendingTable| InputFile { choice: choice.clone(), ..table.file.clone() };
             let files = tables.iter().map(file).collect();
             if has_rows {
-                controller.import(files, expected, Interrupted::all(&model), mode);
+                controller.import(files, expected, mode);
             } else {
                 controller.count(files, mode);
             }

@@ -25,8 +25,6 @@ use crate::page::widgets::typing::use_typed;
 use api::DocumentList;
 use api::ROUND_FIELD;
 use base::ids::DocumentId;
-use catalogue::reserved::round_of;
-use node::sources::{is_own_field, own_fields};
 use node::state_machine::{Document, TextFields};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,11 +87,11 @@ pub fn Documents(props: &ModelProps) -> Html {
             .chain(model.notes.get(&text.id).cloned().unwrap_or_default());
         // The versions of a table's row are fetched when it is opened.
         let may_have_versions = versioned.contains(&text.id) || row_fields.contains_key(&text.id);
-        let is_hand_in = model.fields.get(&text.id).and_then(round_of).is_some();
+        let is_hand_in = model.identities.hand_in(text.id).is_some();
         let label = model.labels().get(&text.id).filter(|_| is_hand_in).cloned();
         html! {
             <Row {key} document={text.clone()} {label} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
-                columns={columns.clone()} fields={own_fields(model.fields.get(&text.id).or(row_fields.get(&text.id)))}
+                columns={columns.clone()} fields={model.fields.get(&text.id).or(row_fields.get(&text.id)).cloned().unwrap_or_default()}
                 may_change={may_change(model, text, permission)} model={latest.clone()} versions={may_have_versions.then(|| model.clone())} tick={selection.tick(text.id).filter(|_| !is_of_folder(text))}
                 is_read={read.map(|read| *read == text.id.to_string())} is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
         }
@@ -176,18 +174,17 @@ impl List {
 
         // The heading already names a round that all texts share.
         let rounds: BTreeSet<_> =
-            texts.iter().map(|text| model.fields.get(&text.id).and_then(round_of)).collect();
+            texts.iter().map(|text| model.identities.hand_in(text.id).map(|hand_in| hand_in.round)).collect();
         let is_one_round = rounds.len() == 1 && !rounds.contains(&None);
         // Titles already stand in the place of the names.
         let are_titled = texts.iter().all(|text| folder.has_title(&text.name));
         let is_repeated = |name: &str| is_one_round && name == ROUND_FIELD || are_titled && name == TITLE;
-        let is_shown = |name: &str| is_own_field(name) && !is_repeated(name);
 
-        let own = texts.iter().take(ROWS_MAX).flat_map(fields_of).filter(|(name, _)| is_shown(name));
+        let own = texts.iter().take(ROWS_MAX).flat_map(fields_of).filter(|(name, _)| !is_repeated(name));
         let columns = columns(own.clone().map(|(name, _)| name), !is_one_round && !address::only_watches());
         let is_wide =
             columns.len() > 2 || own.clone().any(|(_, value)| value.chars().count() > CELL_CHARS_MAX);
-        let versioned = model.sources().replaced().into_values().collect();
+        let versioned = model.identities.replaced().map(|(_, current)| current).collect();
         List { texts: Rc::new(texts), row_fields, unfetched, columns: Rc::new(columns), is_wide, versioned }
     }
 }

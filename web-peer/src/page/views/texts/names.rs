@@ -68,9 +68,7 @@ pub fn Suggestion(props: &ModelProps) -> Html {
     let model = &props.model;
     let is_dismissed = use_state(|| false);
 
-    let is_bare = |id| {
-        model.fields.get(id).is_none_or(|fields| !fields.keys().any(|name| node::sources::is_own_field(name)))
-    };
+    let is_bare = |id| model.fields.get(id).is_none_or(std::collections::BTreeMap::is_empty);
     let suggested = use_memo(model.texts_changed, |_| {
         let rows: std::collections::BTreeSet<_> =
             model.tables().iter().flat_map(|table| table.rows.clone()).collect();

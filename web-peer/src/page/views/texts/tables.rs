@@ -3,26 +3,20 @@
 use super::undo::Deleting;
 use crate::page::browser::address;
 use crate::page::browser::dropped::files_of;
-use crate::page::browser::format::{count, plural};
+use crate::page::browser::format::plural;
 use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::fields::table_title;
 use crate::page::state::model::{ListedTable, Model, ModelProps, may_change};
 use crate::page::state::question::Question;
 use crate::page::state::sentences;
 use crate::page::state::word_rules::use_mode;
-use node::sources::Import;
 use std::rc::Rc;
 use web_sys::HtmlInputElement;
 use words::Mode;
 use yew::prelude::*;
 
-fn progress(table: &ListedTable, import: &Import) -> String {
-    match import.rows {
-        0 => plural(table.rows.len() as u64, "row so far", "rows so far"),
-        all => {
-            format!("{} of {}", count(table.rows.len().min(all) as u64), plural(all as u64, "row", "rows"))
-        }
-    }
+fn rows_so_far(table: &ListedTable) -> String {
+    plural(table.rows.len() as u64, "row so far", "rows so far")
 }
 
 /// The selection of a table's rows. Empty if they are all that the room has.
@@ -62,11 +56,11 @@ pub fn TableEntry(Props { model, table }: &Props) -> Html {
         controller.on_click(move |controller| action(controller, &model, &table))
     };
     let title = table_title(&table.source);
-    let size = match &table.import {
-        Some(import) => progress(table, import),
-        None if !last.is_table() => plural(table.rows.len() as u64, "row", "rows"),
-        None if model.summary.is_none() => "…".to_owned(),
-        None => plural(model.rows_of(last.id).map_or(0, |share| share.rows) as u64, "row", "rows"),
+    let size = match &model.summary {
+        _ if table.is_incomplete => rows_so_far(table),
+        _ if !last.is_table() => plural(table.rows.len() as u64, "row", "rows"),
+        None => "…".to_owned(),
+        Some(_) => plural(model.rows_of(last.id).map_or(0, |share| share.rows) as u64, "row", "rows"),
     };
     let column = table.source.rsplit_once(", column ").map(|(_, column)| format!(", column {column}"));
     let notes = model.notes.iter().filter(|(id, _)| table.rows.contains(id)).flat_map(|(_, notes)| notes);
@@ -100,18 +94,17 @@ pub fn Incomplete(ModelProps { model }: &ModelProps) -> Html {
 
     let tables = model.tables();
     let notice = |table: &Rc<ListedTable>| {
-        let import = table.import.as_ref()?;
-        Some(html! {
+        html! {
             <div class="suggestion incomplete" role="status">
                 <p>
-                    <strong><bdi>{ table_title(&table.source) }</bdi>{ format!(" is incomplete: {}.", progress(table, import)) }</strong>
-                    { " Its import was interrupted, or is still running elsewhere. Answers lack the other rows." }
+                    <strong><bdi>{ table_title(&table.source) }</bdi>{ format!(" is incomplete: {}.", rows_so_far(table)) }</strong>
+                    { " Its import was interrupted. Answers lack the other rows." }
                 </p>
                 { (!address::only_watches()).then(|| chooser(&controller, mode)) }
             </div>
-        })
+        }
     };
-    tables.iter().filter_map(notice).collect()
+    tables.iter().filter(|table| table.is_incomplete).map(notice).collect()
 }
 
 fn chooser(controller: &Controller, mode: Mode) -> Html {
@@ -121,5 +114,5 @@ fn chooser(controller: &Controller, mode: Mode) -> Html {
         controller.count(files_of(input.files()), mode);
         input.set_value("");
     };
-    html! { <label class="button primary">{ "Choose the file to continue" }<input class="unseen" type="file" {onchange} /></label> }
+    html! { <label class="button primary">{ "Choose the file again" }<input class="unseen" type="file" {onchange} /></label> }
 }

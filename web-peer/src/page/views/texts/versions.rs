@@ -7,7 +7,6 @@ use crate::page::state::controller::use_controller;
 use crate::page::state::model::{Action, Model, ModelProps, is_of_folder, may_change};
 use crate::page::state::question::Question;
 use crate::page::state::rows::{document_of, use_rows};
-use crate::page::state::versions::Chosen;
 use api::OtherVersions;
 use base::ids::DocumentId;
 use node::state_machine::Document;
@@ -27,7 +26,15 @@ pub fn Replaced(ModelProps { model }: &ModelProps) -> Html {
     let count_both = controller.on_click({
         let model = model.clone();
         move |controller| {
-            controller.separate(Chosen::of(&model, &model.versions.replaced));
+            controller.separate(
+                model
+                    .versions
+                    .replaced
+                    .iter()
+                    .copied()
+                    .filter(|id| model.documents.contains_key(id))
+                    .collect(),
+            );
             controller.dispatch(Action::Replaced(OtherVersions::default()));
         }
     });
@@ -65,9 +72,12 @@ pub fn Versions(VersionsProps { model, current }: &VersionsProps) -> Html {
     let search = || parameters(&[("search", &current.to_string()), ("limit", &ROW_VERSIONS_MAX.to_string())]);
     let found = use_rows(model, is_row.then(search));
 
-    let replaced = model.sources().replaced();
-    let mut versions: Vec<Rc<Document>> =
-        model.documents.values().filter(|text| replaced.get(&text.id) == Some(current)).cloned().collect();
+    let mut versions: Vec<Rc<Document>> = model
+        .documents
+        .values()
+        .filter(|text| model.identities.replaced_by(text.id) == Some(*current))
+        .cloned()
+        .collect();
     if let Some(Ok(found)) = found.as_deref() {
         let earlier = found.documents.iter().filter(|row| row.replaced_by == Some(*current));
         versions.extend(earlier.filter_map(|row| document_of(model, row)));
@@ -76,11 +86,10 @@ pub fn Versions(VersionsProps { model, current }: &VersionsProps) -> Html {
 
     let rows = versions.iter().map(|text| {
         let id = text.id;
-        let known = model.clone();
         let set_restoring = is_restoring.setter();
         let restore = controller.on_click(move |controller| {
             if !is_row {
-                return controller.restore(Chosen::of(&known, &[id]));
+                return controller.restore(vec![id]);
             }
             let set_restoring = set_restoring.clone();
             set_restoring.set(true);

@@ -1,11 +1,12 @@
-//! The reserved fields, which show a text's version and round to the readers of its fields.
+//! Up to level 7, readers learnt a text's version, round and table from reserved fields. Digests of that level cover these fields, so
+//! its entries are still applied with them.
 //!
 //! - The reserved fields of a text are derived from its source.
 //! - A command that sets such a field changes the catalogue accordingly.
 //!
-//! The rows of tables still are texts with reserved fields, and have no entries unless they belong to a project.
+//! Rows that were stored one by one have no entries, unless they belong to a project.
 
-use crate::migrate::Conversion;
+use super::Conversion;
 use crate::records::{Place, SourceId};
 use crate::texts::digest;
 use crate::{Catalogue, Origin, Text, Texts, TextsMut, Values};
@@ -22,45 +23,17 @@ pub const REPLACED_BY: &str = "[wordraft] replaced by";
 /// The round and the source of a hand-in.
 pub const HAND_IN: &str = "[wordraft] hand-in";
 
-/// An ordinary field, with the name of a hand-in's round.
-pub const ROUND: &str = "round";
-/// An ordinary field, which tells the essays of one name apart.
-pub const AUTHOR: &str = "author";
-
-/// The name under which a project adds its texts.
-pub const FOLDER: &str = "the project's folder";
-
 pub fn is_own_field(name: &str) -> bool {
     name != TABLE && name != IMPORTING && !is_derived(name)
 }
 
-/// Whether a field means something only in its own room, and so must not be copied to another.
+/// Whether the catalogue has written a field.
 pub fn is_derived(name: &str) -> bool {
     name == REPLACED_BY || name == HAND_IN
 }
 
-/// The number of the round to which a text with these values was handed in.
-pub fn round_of(values: &Values) -> Option<u32> {
-    values.get(HAND_IN)?.split_once(' ')?.0.parse().ok()
-}
-
-/// Whether a text with these values is an earlier version.
-pub fn has_successor(values: &Values) -> bool {
-    values.contains_key(REPLACED_BY)
-}
-
-/// Whether a project has added it.
-pub(crate) fn is_from_folder(text: &Text<'_>) -> bool {
-    text.by.is_some_and(|by| by.name == FOLDER)
-}
-
-pub(crate) fn has_table(values: &Values) -> bool {
+pub(super) fn has_table(values: &Values) -> bool {
     values.contains_key(TABLE) || values.contains_key(IMPORTING)
-}
-
-/// Whether a text was read from a table. Release 0.3.0 recorded that only in the name of a numbered row.
-pub fn is_of_table(name: &str, values: &Values) -> bool {
-    has_table(values) || name.contains(", row ")
 }
 
 /// Whether it may be a row that is named after one of its cells.
@@ -98,7 +71,7 @@ impl Catalogue {
     }
 
     /// Follows a command that has set these fields of texts that it [records](Catalogue::records). They had the `former` values.
-    pub fn fields_were_set(
+    pub(crate) fn reserved_fields_were_set(
         &mut self,
         changed: &BTreeMap<DocumentId, Values>,
         former: &BTreeMap<DocumentId, Values>,
@@ -146,12 +119,12 @@ impl Catalogue {
         }
     }
 
-    pub(crate) fn live_text(&self, id: &str, texts: &dyn Texts) -> Option<DocumentId> {
+    pub(super) fn live_text(&self, id: &str, texts: &dyn Texts) -> Option<DocumentId> {
         id.parse().ok().filter(|id| texts.text(*id).is_some() && self.why_trashed(*id).is_none())
     }
 
     /// Makes `old` an earlier version of whatever `successor` has become.
-    pub(crate) fn join(&mut self, old: DocumentId, successor: DocumentId, texts: &dyn Texts) {
+    pub(super) fn join(&mut self, old: DocumentId, successor: DocumentId, texts: &dyn Texts) {
         // A text without an entry may have a successor of its own, which is not converted yet.
         let mut chain = vec![old, successor];
         while let Some(last) = chain.last().filter(|last| !self.entries.contains_key(last))

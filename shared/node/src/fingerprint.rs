@@ -2,7 +2,6 @@
 
 use crate::state_machine::{Document, TextFields};
 use base::ids::{DocumentId, Hash};
-use catalogue::reserved::is_own_field;
 use std::collections::BTreeMap;
 
 const FINGERPRINT_DIGITS: usize = 12;
@@ -16,7 +15,7 @@ pub fn fingerprint(
     let mut hashes = Vec::new();
     for text in texts {
         let mut bytes: Vec<u8> = text.blocks.iter().flat_map(|block| *block.hash.as_bytes()).collect();
-        let own = fields.get(&text.id).into_iter().flatten().filter(|(name, _)| is_own_field(name));
+        let own = fields.get(&text.id).into_iter().flatten();
         for part in own.flat_map(|(name, value)| [name, value]).chain([&text.name]) {
             bytes.push(0);
             bytes.extend_from_slice(part.as_bytes());

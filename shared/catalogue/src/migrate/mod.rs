@@ -1,10 +1,19 @@
-//! Builds the catalogue of a room from what release 0.4.0 has stored: versions in reserved fields, and rounds in keys.
+//! Converts what earlier releases have stored.
+//!
+//! This file builds the catalogue from the data of release 0.4.0, which had versions in reserved fields and rounds in keys. A second
+//! step gives the texts their identities.
+
+mod identities;
+mod reserved;
+
+pub use identities::{Comparison, Findings};
+pub use reserved::{HAND_IN, IMPORTING, REPLACED_BY, TABLE, is_derived, is_named_after_field, is_own_field};
 
 use crate::fields::{is_same_name, named};
 use crate::records::{File, Place, Pupil, Round, RoundState};
-use crate::reserved::{REPLACED_BY, ROUND, has_table, is_from_folder};
-use crate::{BATCH_MAX, Catalogue, Texts, TextsMut};
+use crate::{BATCH_MAX, Catalogue, FOLDER, ROUND, Texts, TextsMut};
 use base::ids::DocumentId;
+use reserved::has_table;
 use serde::{Deserialize, Serialize};
 
 /// The key of a round is this, followed by the round's number.
@@ -14,7 +23,10 @@ pub const ROUND_KEY_PREFIX: &str = "wordraft/rounds/";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Conversion {
     After(Option<DocumentId>),
+    /// The catalogue is complete, and the texts still have their reserved fields.
     Complete,
+    /// The texts have identities instead.
+    Identified,
 }
 
 impl Catalogue {
@@ -60,9 +72,7 @@ impl Catalogue {
             self.rounds.values().find(|round| label.is_some_and(|label| is_same_name(label, &round.name)));
         let place = match round {
             Some(round) => Place::HandIn { round: round.number, pupil: Pupil::new(by.id, by.name) },
-            None if is_from_folder(&text) => {
-                Place::Project { path: text.name.to_owned(), part: String::new() }
-            }
+            None if by.name == FOLDER => Place::Project { path: text.name.to_owned(), part: String::new() },
             None => return,
         };
 

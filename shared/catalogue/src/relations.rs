@@ -1,0 +1,110 @@
+//! How a text is related to others, apart from its versions. The order of fields is part of the snapshot format.
+
+use crate::records::{Place, SourceId};
+use crate::{Catalogue, TextsMut};
+use base::ids::DocumentId;
+use rows::CopiedRows;
+use serde::{Deserialize, Serialize};
+
+/// Most texts have none of this, and no record.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Relations {
+    pub copies: Option<CopySet>,
+    pub table: Option<TableOrigin>,
+    /// The rows of this table that are copies of rows in other tables.
+    pub copied_rows: Vec<CopiedRows>,
+    /// Whether an earlier release has stored it, and it has yet to be [compared](crate::migrate::Comparison) with the room's tables.
+    pub is_uncompared: bool,
+}
+
+/// Names a set of equal texts, of which a question uses one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct CopySet(pub u64);
+
+/// The table from which a text was read. The text is a whole column, or a row that an earlier release has stored on its own.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TableOrigin {
+    /// See [`rows::labels`].
+    pub label: String,
+    /// Whether the import of that table was interrupted.
+    pub is_incomplete: bool,
+    /// The row of a stored table of which the text is a copy.
+    pub row: Option<DocumentId>,
+}
+
+/// All that a reader must know of a text besides its name, its blocks and its fields. It is decided when the text is written.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Identity {
+    /// The current version, if this text is an earlier one.
+    pub replaced_by: Option<DocumentId>,
+    pub copies: Option<CopySet>,
+    pub table: Option<TableOrigin>,
+    pub hand_in: Option<HandedIn>,
+}
+
+/// Where a text was handed in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HandedIn {
+    pub round: u32,
+    /// Tells pupils of one name apart. Whoever has handed in first has the lower number.
+    pub pupil: u64,
+}
+
+impl Catalogue {
+    /// `None` if nothing is to be said of the text.
+    pub fn identity(&self, text: DocumentId) -> Option<Identity> {
+        let mut identity = Identity::default();
+        if let Some(relations) = self.relations.get(&text) {
+            identity.copies = relations.copies;
+            identity.table.clone_from(&relations.table);
+        }
+
+        if let Some(entry) = self.entries.get(&text) {
+            identity.replaced_by = self.current_version(text).filter(|current| *current != text);
+            if let Place::HandIn { round, .. } = self.sources[&entry.source].place {
+                identity.hand_in = Some(HandedIn { round, pupil: entry.source.0 });
+            }
+        }
+        (identity != Identity::default()).then_some(identity)
+    }
+
+    pub(crate) fn label_of(&self, text: DocumentId) -> Option<&str> {
+        Some(&self.relations.get(&text)?.table.as_ref()?.label)
+    }
+
+    pub fn copied_rows(&self, table: DocumentId) -> &[CopiedRows] {
+        self.relations.get(&table).map_or(&[], |relations| &relations.copied_rows)
+    }
+
+    pub(crate) fn relate(
+        &mut self,
+        text: DocumentId,
+        texts: &mut dyn TextsMut,
+        change: &dyn Fn(&mut Relations),
+    ) {
+        let mut relations = self.relations.remove(&text).unwrap_or_default();
+        change(&mut relations);
+        if relations != Relations::default() {
+            self.relations.insert(text, relations);
+        }
+        texts.touch(text);
+    }
+
+    /// Must be called when a source has other versions or another place.
+    pub(crate) fn source_changed(&self, source: SourceId, texts: &mut dyn TextsMut) {
+        if !self.has_identities() {
+            return self.derive_fields(source, texts);
+        }
+        for version in self.live_versions(&self.sources[&source]) {
+            texts.touch(version);
+        }
+    }
+}
+
+/// Whether two texts are both from one table, or both from none.
+pub(crate) fn have_same_table(one: Option<&str>, other: Option<&str>) -> bool {
+    match (one, other) {
+        (Some(one), Some(other)) => rows::labels::may_be_one_table(one, other),
+        _ => one == other,
+    }
+}
