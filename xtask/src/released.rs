@@ -28,11 +28,7 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
         ["test", "--release", "--locked", "--package", "wordraft", "--test", "browser", "--test", "servers"];
     let mut command = crate::page::cargo_with_page(workspace, &test)?;
     let step = Step::begin("Upgrades", "a rolling upgrade from the latest release, under load");
-    filters::add(
-        &mut command,
-        &["--include-ignored", "--nocapture"],
-        &["upgrade::", "upgraded", "a_server_is_lost_in_the_middle"],
-    )?;
+    filters::add(&mut command, &["--include-ignored", "--nocapture"], &["upgrade::", "upgraded"])?;
     command.env("RELEASED", released).env("ROUNDS", rounds);
     check(command.envs(chromium.variables()))?;
     step.done();

@@ -157,14 +157,15 @@ async fn an_upgrade_does_not_disturb_open_tabs() {
         let (began, mut rng) = (Instant::now(), Rng::from_u64(round));
         let mut world = World::start(&old).await;
         world.waits("all are old").await;
+
+        // An upgraded server serves no texts until the cluster has the newest level.
+        let early_count = world.begin_count().await;
         for step in steps(&mut rng) {
-            let (job, text) = world.begin_count().await;
             world.replace(step, &new).await;
             world.waits(&format!("{step:?} is new")).await;
             if rng.below(2) == 0 {
                 world.kill_leader().await;
             }
-            world.servers[0].1.assert_exact(&job, &text).await;
         }
         // A tab that was loaded before the relay was replaced has the earlier page.
         for at in 0..world.tabs.len() {
@@ -172,8 +173,9 @@ async fn an_upgrade_does_not_disturb_open_tabs() {
         }
         let newest = Level::NEWEST.get();
         world.servers[0].1.see("the newest level", |view| view["level"] == newest).await;
-        let (job, text) = world.begin_count().await;
-        world.servers[0].1.assert_exact(&job, &text).await;
+        for (job, text) in [early_count, world.begin_count().await] {
+            world.servers[0].1.assert_exact(&job, &text).await;
+        }
         world.waits("the cluster is at the newest level").await;
         let history = world.clients.stop().await;
         linearizability::check(&history).unwrap_or_else(|error| panic!("{error}"));

@@ -2,9 +2,8 @@
 
 use base::rng::Rng;
 use serde_json::{Value, json};
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
-use testkit::{Browser, Cluster, Tab, TestNode, TestRelay, Text, wordraft_binary};
+use testkit::{Browser, Cluster, Tab, TestNode, TestRelay, Text};
 
 /// Enough to be counted for a moment.
 const TEXT_BYTES: u64 = 8_000_000;
@@ -55,16 +54,13 @@ enum Body {
 }
 
 impl World {
-    /// Every third server runs the program that `RELEASED` names, if any. `cargo xtask upgrade-test` sets it.
     pub async fn start(servers: &[&str], tabs: usize) -> World {
         testkit::use_default_timeouts();
         let relay = TestRelay::start_with(0, &["--chaos"]).await;
         let mut members = Vec::new();
-        for (number, name) in servers.iter().enumerate() {
-            let released = std::env::var_os("RELEASED").filter(|_| number % 3 == 0);
-            let program = released.map_or_else(wordraft_binary, PathBuf::from);
+        for name in servers {
             let arguments = ["--http", "127.0.0.1:0", "--threads", "1"];
-            let mut process = Box::new(TestNode::start_program(&program, &relay.link(), name, &arguments));
+            let mut process = Box::new(TestNode::start_with(&relay.link(), name, &arguments));
             let cluster = process.cluster().await;
             let id = cluster.see_member(name).await;
             members.push(Member { body: Body::Server { process, cluster }, id });

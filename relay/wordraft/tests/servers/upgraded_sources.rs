@@ -72,7 +72,8 @@ async fn three_relays_are_upgraded_during_imports_and_hand_ins() {
             .await;
     };
     let upgrade = async {
-        for machine in &mut machines {
+        // Clients try the first relay first, and only those of the earlier release serve texts meanwhile.
+        for machine in machines.iter_mut().rev() {
             see_more_work().await;
             machine.process().stop().await;
             machine.program = wordraft_binary();
