@@ -128,8 +128,13 @@ impl Model {
         for text in texts {
             let Some(Version { source, number }) = self.version_of(text) else { continue };
             let mark = fields.get(&text.id).and_then(|fields| fields.get(MARK));
+
+            // A restore can bring back a file that was erased, and a later one may then take its path.
+            let is_uncertain = |(known, state): (&Source, &Known)| {
+                state.is_uncertain && (*known == source || Some(&known.to_string()) == mark)
+            };
             if let Some(mark) =
-                mark.filter(|mark| **mark != source.to_string() && !self.sources[&source].is_uncertain)
+                mark.filter(|mark| **mark != source.to_string() && !self.sources.iter().any(is_uncertain))
             {
                 return Err(format!("a field that was typed for {mark} is on {source}"));
             }
