@@ -28,6 +28,8 @@ pub struct Archive {
     /// In the order of the index.
     items: Vec<Item>,
     tables: Arc<Tables>,
+    /// See [`counted_rows`].
+    counted: Vec<bool>,
 }
 
 enum Item {
@@ -73,20 +75,26 @@ async fn labels<C: Cluster>(cluster: &C, text: DocumentId) -> ServiceResult<Opti
     Ok(encoded.and_then(|encoded| Labels::decode(&encoded)).map(|labels| labels.lines()))
 }
 
-/// The rows of a table that count, in the order of their groups.
-fn current_rows(tables: &Tables, table: usize) -> Vec<Slot> {
-    let slots = tables.rows.slots_of_table(table);
-    slots
-        .filter(|slot| tables.rows.standings()[*slot] == Standing::Current)
-        .map(|slot| slot as Slot)
-        .collect()
+/// For each slot, whether that row of a permanent table counts. An archive cannot say which rows are copies, so it has one of each.
+fn counted_rows(tables: &Tables) -> Vec<bool> {
+    let mut counted: Vec<bool> = tables.rows.standings().iter().map(|it| *it == Standing::Current).collect();
+    for (number, _) in tables.stored.iter().enumerate().filter(|(_, table)| table.text.expires_at.is_some()) {
+        counted[tables.rows.slots_of_table(number)].fill(false);
+    }
+    tables.rows.drop_copies(&mut counted, &|_| false);
+    counted
+}
+
+/// The `counted` rows of a table, in the order of their groups.
+fn rows_of(tables: &Tables, counted: &[bool], table: usize) -> Vec<Slot> {
+    tables.rows.slots_of_table(table).filter(|slot| counted[*slot]).map(|slot| slot as Slot).collect()
 }
 
 /// `None` if none of its rows counts.
-fn table_entry(tables: &Tables, number: usize) -> Option<Entry> {
+fn table_entry(tables: &Tables, counted: &[bool], number: usize) -> Option<Entry> {
     let stored = &tables.stored[number];
     let table = &tables.rows.tables()[number].table;
-    let rows = current_rows(tables, number);
+    let rows = rows_of(tables, counted, number);
 
     let mut columns = table.names_in_use(|group| &group.cells);
     let mut typed = table.names_in_use(|group| &group.typed);
@@ -111,7 +119,7 @@ fn table_entry(tables: &Tables, number: usize) -> Option<Entry> {
 }
 
 impl Archive {
-    /// Leaves out temporary texts and earlier versions.
+    /// Leaves out temporary texts, earlier versions and the copies of rows.
     pub async fn read<C: Cluster>(cluster: &C, catalogue: &Catalogue) -> ServiceResult<Archive> {
         let is_kept = |text: &Document| text.expires_at.is_none();
         let identities = &catalogue.identities;
@@ -139,9 +147,11 @@ impl Archive {
         }
 
         let tables = catalogue.tables.clone();
-        for (number, stored) in tables.stored.iter().enumerate().filter(|(_, stored)| is_kept(&stored.text)) {
+        let counted = counted_rows(&tables);
+        for (number, stored) in tables.stored.iter().enumerate() {
             all.extend(
-                table_entry(&tables, number).map(|entry| (stored.text.added_at, entry, Item::Table(number))),
+                table_entry(&tables, &counted, number)
+                    .map(|entry| (stored.text.added_at, entry, Item::Table(number))),
             );
         }
         for table in tables.unreadable.iter().filter(|table| is_kept(table)) {
@@ -158,7 +168,7 @@ impl Archive {
         let (mut index, items): (Vec<_>, Vec<_>) =
             all.into_iter().map(|(_, entry, item)| (entry, item)).unzip();
         room_archive::name_files(&mut index);
-        Ok(Archive { index, items, tables })
+        Ok(Archive { index, items, tables, counted })
     }
 
     /// All that [`Archive::write`] reads.
@@ -181,7 +191,7 @@ impl Archive {
     /// The groups of a table that have rows which count, each with those.
     fn groups_of(&self, table: usize) -> BTreeMap<usize, Vec<Slot>> {
         let mut groups = BTreeMap::<usize, Vec<Slot>>::new();
-        for slot in current_rows(&self.tables, table) {
+        for slot in rows_of(&self.tables, &self.counted, table) {
             groups.entry(self.tables.rows.group_of(slot)).or_default().push(slot);
         }
         groups
@@ -251,7 +261,7 @@ impl Contents for Blocks<'_> {
     }
 
     fn lost(&mut self, at: usize) -> Vec<String> {
-        let Archive { index, items, tables } = self.archive;
+        let Archive { index, items, tables, .. } = self.archive;
         let is_lost = match &items[at] {
             Item::Text(blocks) => self.is_any_lost(blocks),
             Item::Unreadable(_) => self.skips_lost,

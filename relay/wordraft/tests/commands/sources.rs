@@ -279,3 +279,23 @@ async fn a_room_keeps_the_labels_of_transcripts_and_says_if_texts_were_read_diff
     assert!(!warnings().await.contains("read differently"));
     assert_eq!(room.run(&["count", "--documents=b.txt"]).await.json()["total"], 2);
 }
+
+#[tokio::test]
+async fn a_download_counts_copies_once_and_equal_answers_from_other_files_twice() {
+    let room = Room::start().await;
+    for class in ["7a", "7b"] {
+        std::fs::create_dir(room.folder.path().join(class)).unwrap();
+    }
+    for file in ["7a/answer.txt", "7a/answer.txt", "7b/answer.txt"] {
+        room.add(file, "Good", &["--field=year=2023"]).await;
+    }
+    for _ in 0..2 {
+        room.add("survey.csv", "year,text\n2024,Good\n", &ROWS).await;
+    }
+    assert_eq!(room.by_year("good").await[0], json!([2, 1]));
+
+    let other = Room::start().await;
+    let download = room.relay.room().get("download").await.unwrap().ok().body;
+    other.relay.room().post("documents?name=room.zip", download).await.unwrap().ok();
+    assert_eq!(other.by_year("good").await[0], json!([2, 1]));
+}
