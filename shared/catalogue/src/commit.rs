@@ -321,7 +321,7 @@ impl Catalogue {
                     (None | Some(Origin::Unknown), Some(read)) if value.is_empty() => {
                         Origin::Corrected(digest(read))
                     }
-                    _ => Origin::Typed,
+                    (None | Some(Origin::Read | Origin::Typed | Origin::Unknown), _) => Origin::Typed,
                 };
 
                 origins.retain(|known, _| !is_same_name(known, name));

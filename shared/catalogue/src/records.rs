@@ -27,7 +27,7 @@ pub struct Entry {
 pub enum Why {
     /// Its file is no longer in the project's folder.
     FileMissing,
-    /// Its archive or table no longer has it, or has been stored anew.
+    /// Its archive or table no longer has it, or has been stored again.
     LeftFile,
     /// Another file was renamed to its file's name.
     Overwritten,

@@ -46,7 +46,7 @@ pub struct Identity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HandedIn {
     pub round: u32,
-    /// Tells pupils of one name apart. Whoever has handed in first has the lower number.
+    /// Tells pupils of one name apart. The pupil who handed in first has the lower number.
     pub pupil: u64,
 }
 

@@ -93,7 +93,7 @@ pub struct CopiedRows {
     /// The serial of the first of these rows.
     pub first: u32,
     pub rows: u32,
-    /// The table of the originals. They are no copies themselves, and may be gone.
+    /// The table of the originals. They are no copies themselves, and may have been deleted.
     pub table: DocumentId,
     /// The serial of the first original.
     pub original: u32,

@@ -41,7 +41,7 @@ pub struct Tables {
     /// Those of whose columns a block cannot be read now.
     pub unreadable: Vec<Document>,
     trashed: Vec<(DocumentId, Place)>,
-    /// What this reader has worked out, and the room has yet to [record](crate::migrate).
+    /// The comparison of old tables that this reader has made, and that the room has yet to [record](crate::migrate).
     pub(crate) comparisons: Vec<(DocumentId, Comparison)>,
     /// The stamp of the latest edit that `rows` has.
     last_edit: u64,

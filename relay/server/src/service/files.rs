@@ -459,7 +459,8 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
     }
 
     fn send(&mut self, id: Option<DocumentId>, part: Part, text: Vec<Bytes>, read: Extracted) {
-        let (node, file) = (self.node, self.file);
+        let node = self.node;
+        let file = self.file;
         self.flight.push_back(Box::pin(async move {
             let _permit = PERMITS.acquire().await;
             let text = futures_util::stream::iter(text.into_iter().map(ServiceResult::Ok));

@@ -8,7 +8,7 @@ use std::cmp::Reverse;
 /// One of a set of equal rows. The sets are listed one after another, each with the preferred row first.
 #[derive(Clone, Copy, Debug)]
 pub struct Copy {
-    /// The same for the whole set. That row may be gone.
+    /// The same for the whole set. That row may have been deleted.
     pub original: DocumentId,
     pub slot: Slot,
 }

@@ -230,7 +230,8 @@ impl Project {
     }
 
     pub fn report(&self, Changes { added, updated, renamed, removed, trashed }: &Changes) {
-        let (added, removed) = (added - renamed, removed - renamed);
+        let added = added - renamed;
+        let removed = removed - renamed;
         print_message!("Files: {added} added, {updated} updated, {renamed} renamed, {removed} removed.");
         if *trashed > 0 {
             let texts = counted(*trashed as u64, "text");
