@@ -8,7 +8,7 @@ use base::limits;
 use base::time::Duration;
 use bridge::{
     Attachment, CallId, Connection, READY, Relays, SelfView, Start, StorageView, ToPage, ToWorker,
-    UploadOptions, UploadProgress, Uploaded, from_value, in_pieces, post, post_with,
+    UploadOptions, UploadProgress, from_value, in_pieces, post, post_with,
 };
 use futures_channel::oneshot;
 use gloo_timers::callback::Timeout;
@@ -17,6 +17,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::rc::Rc;
+use uploads::Uploaded;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, MessageEvent, MessagePort, Worker};
 

@@ -2,7 +2,9 @@
 
 use base::limits;
 use std::io::{self, Cursor, Write as _};
-use texts::{Extraction, Genre, Kind, Labels, Metadata, Options, Refusal, Remark, TextColumn, TextSink};
+use texts::{
+    Container, Extraction, Genre, Kind, Labels, Metadata, Options, Refusal, Remark, TextColumn, TextSink,
+};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
@@ -14,7 +16,7 @@ struct Listener {
 }
 
 impl TextSink for Listener {
-    fn begin(&mut self, _: &str, _: Kind) -> io::Result<()> {
+    fn begin(&mut self, _: &str, _: Kind, _: Container) -> io::Result<()> {
         // A refused text gets no end callback.
         self.is_open = true;
         Ok(())

@@ -64,23 +64,6 @@ impl Upload {
             former_rows: Vec::new(),
         }
     }
-
-    /// Lets a text of a room's download count as it did there. Equal short texts are copies unless each has a file of its own.
-    pub fn restore_source(&mut self, name: &str, namesakes: usize, may_be_copy: bool) {
-        let Placement::File { file, intent } = &mut self.placement else { return };
-        if may_be_copy {
-            *file = None;
-        } else if *intent == Intent::Add(InDoubt::KeepBoth) {
-            *file = Some(file_in_download(name, namesakes));
-        }
-    }
-
-    /// Lets a text of a room's download be a hand-in again. Only managers add rounds, and a project's texts stay with their files.
-    pub fn restore_hand_in(&mut self, origin: DownloadedHandIn, rights: Rights) {
-        if rights == Rights::All && matches!(self.placement, Placement::File { .. }) {
-            self.placement = Placement::DownloadedHandIn(origin);
-        }
-    }
 }
 
 /// What a text has arrived in.
@@ -92,20 +75,6 @@ pub enum Container {
     Archive,
     /// An archive with a room's texts. It is often an old copy, so it never undoes a correction.
     Download,
-}
-
-impl Container {
-    /// Readers name a text after its archive. Only those of a download keep their own names.
-    pub fn of(file: &str, text: &str) -> Container {
-        let is_compressed = file.starts_with(text) && !file.to_ascii_lowercase().ends_with(".zip");
-        if file.ends_with(text) {
-            Container::None
-        } else if text.starts_with(file) || is_compressed {
-            Container::Archive
-        } else {
-            Container::Download
-        }
-    }
 }
 
 /// The file of a text in a room's download that comes after this many `namesakes`. Every download gives it the same one.

@@ -4,6 +4,7 @@ pub(crate) mod scale;
 mod typed;
 
 pub use scale::{Scale, compare_codes};
+pub use texts::normalised;
 pub(crate) use typed::Field;
 pub use typed::FieldName;
 
@@ -30,12 +31,6 @@ pub fn is_same_field(one: &str, other: &str) -> bool {
     }
     let folded = |name: &str| name.trim().nfc().collect::<String>().to_lowercase();
     folded(one) == folded(other)
-}
-
-/// A name or value as it is stored and compared: trimmed, and in NFC.
-pub fn normalised(text: &str) -> String {
-    let text = text.trim();
-    if text.is_ascii() { text.to_owned() } else { text.nfc().collect() }
 }
 
 /// Returns the number that a value stands for: the value itself, the year of a date, or the number that it starts with.

@@ -1,35 +1,14 @@
-//! How the work on tables reaches a node. A server, a tab and the simulator each have their own way.
+//! Reads blocks through a [`Cluster`].
 
-use crate::{ServiceResult, request_error};
-use base::ids::{DocumentId, UploadId};
+use crate::{Cluster, ServiceResult};
 use bytes::Bytes;
-use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::api::{Reply, Request};
 use node::state_machine::BlockRef;
 use std::collections::VecDeque;
+pub(crate) use uploads::unexpected_reply;
 
 /// Reads that run at once.
 const READS_AHEAD: usize = 8;
-
-pub trait Cluster: Clone {
-    type Sent: Future<Output = ServiceResult<Reply>>;
-
-    /// Sends a request at once, whether its reply is awaited or not.
-    fn send(&self, request: Request) -> Self::Sent;
-
-    /// A random one.
-    fn new_id(&self) -> DocumentId;
-
-    /// Runs [`discard`](crate::tables::discard) in the background.
-    fn abandon(&self, upload: UploadId);
-}
-
-pub(crate) fn unexpected_reply() -> RequestError {
-    request_error(
-        ErrorCode::Internal,
-        "the node sent an unexpected reply",
-        "this is a bug in wordraft: please report it",
-    )
-}
 
 /// Reads some blocks, and passes each to `take` in order.
 pub(crate) async fn read_each<C: Cluster>(

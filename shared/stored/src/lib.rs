@@ -20,10 +20,10 @@ pub mod views;
 
 pub use archive::Archive;
 pub use catalogue::{Catalogue, Selected, StoredList};
-pub use cluster::Cluster;
 pub use corpus::{CorpusError, Source, StoredCorpus, batches, parts_of};
 pub use languages::stop_word_lists;
 pub use results::{damaged, deleted_result, result_of, table_of};
+pub use uploads::Cluster;
 
 use node::api::{ErrorCode, RequestError};
 

@@ -15,7 +15,6 @@ pub use changes::{delete_rows, describe_rows, make_current, needs_tidying, tidy}
 pub use import::{FromDownload, Import, Imported, NewTable};
 pub use loading::{ColumnCache, Listing};
 pub use trash::{change_trash, trashed_rows};
-pub use writing::discard;
 
 use crate::cluster::read_joined;
 use crate::{Cluster, ServiceResult, request_error};

@@ -20,10 +20,11 @@ pub mod workers;
 #[cfg_attr(feature = "libzstd", path = "input/libzstd.rs")]
 mod zstd;
 
+pub use characters::normalised;
 pub use fraction::Fraction;
 pub use kind::{HEAD_BYTES, Kind, has_extension};
 pub use labels::Labels;
 pub use refusal::Refusal;
 pub use remark::{Remark, Speech};
 pub use share::Share;
-pub use sink::{DownloadedText, HandIn, Metadata, RowGroup, TextSink};
+pub use sink::{Container, DownloadedText, HandIn, Metadata, RowGroup, TextSink};

@@ -7,11 +7,13 @@ use futures_channel::oneshot;
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use gloo_timers::future::TimeoutFuture;
-use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::api::{Reply, Request};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use stored::{Cluster, ServiceResult, request_error};
+use stored::ServiceResult;
+pub use uploads::unexpected_reply as unexpected;
+use uploads::{Cluster, may_repeat};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{MessageEvent, MessagePort, WorkerGlobalScope};
@@ -123,24 +125,6 @@ impl Cluster for NodeLink {
         let (done, discard) = oneshot::channel();
         self.shared.discards.borrow_mut().push(discard);
         let node = NodeLink { attempts_max: 1, ..self.clone() };
-        spawn_local(stored::tables::discard(node, upload).map(|()| drop(done)));
+        spawn_local(uploads::discard(node, upload).map(|()| drop(done)));
     }
-}
-
-fn may_repeat(request: &Request, failure: ErrorCode) -> bool {
-    match failure {
-        ErrorCode::NotReady | ErrorCode::NoQuorum | ErrorCode::Busy => true,
-        ErrorCode::Timeout | ErrorCode::UnknownOutcome => {
-            matches!(request, Request::UploadChunk { .. } | Request::FinishUpload { .. })
-        }
-        _ => false,
-    }
-}
-
-pub fn unexpected() -> RequestError {
-    request_error(
-        ErrorCode::Internal,
-        "the node sent an unexpected reply",
-        "this is a bug in wordraft: please report it",
-    )
 }

@@ -1,9 +1,10 @@
 //! The protocol between the page and the worker that reads and writes files.
 
 use crate::import::Group;
-use node::state_machine::{FIELD_NAME_BYTES_MAX, Job, Origin, TextFields};
+use node::state_machine::{FIELD_NAME_BYTES_MAX, Job};
 use serde::{Deserialize, Serialize};
 use tables::{Cell, Format, Sheet};
+use uploads::{Extracted, Part};
 use words::CharacterCounts;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -78,26 +79,12 @@ pub enum FromFiles {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TextOfFile {
-    pub name: String,
-    /// How many earlier texts of its file have this name.
-    pub namesakes: usize,
-    pub origin: Origin,
-    /// Warnings about content that is missing or may be wrong.
-    pub notes: Vec<String>,
+    pub part: Part,
+    pub read: Extracted,
     /// Whether the encoding is a guess, or some bytes are not valid in it. The user may then choose another.
     pub is_encoding_doubtful: bool,
     /// Sample words that would differ in another encoding.
     pub foreign: Vec<String>,
-    /// Such as the sender of an e-mail.
-    pub fields: TextFields,
-    /// The label of the table from which it was read.
-    pub table: Option<String>,
-    /// The encoded labels of a transcript.
-    pub labels: Option<Vec<u8>>,
-    /// Whether a downloaded room counted it only once together with an earlier text of this file.
-    pub may_be_copy: bool,
-    /// Set if it was a hand-in of a downloaded room.
-    pub hand_in: Option<catalogue::DownloadedHandIn>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

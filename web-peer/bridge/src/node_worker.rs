@@ -1,12 +1,13 @@
 //! The protocol between the page and its node's worker.
 
-use base::ids::{DocumentId, NodeId, RoomName};
+use base::ids::{NodeId, RoomName};
 use base::relay_list::RelayList;
 use base::time::Duration;
 use node::api::{Event, Reply, Request, RequestError};
 use node::state_machine::{Origin, Retention};
 use node::wire::invitation::Credential;
 use serde::{Deserialize, Serialize};
+use uploads::Uploaded;
 
 /// The root folder of all data in the origin private file system (OPFS).
 pub const FOLDER: &str = "wordraft";
@@ -222,24 +223,6 @@ pub struct UploadOptions {
     pub origin: Option<Origin>,
     /// `None`: it replaces nothing, and has no fields.
     pub details: Option<Box<catalogue::Upload>>,
-}
-
-/// What became of an upload.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Uploaded {
-    /// The text that stands for it, and what its commit has done.
-    Stored {
-        document: DocumentId,
-        report: Box<catalogue::Report>,
-    },
-    InDoubt(catalogue::identity::Doubt),
-}
-
-impl Uploaded {
-    /// An upload without details is never in doubt, so it always has a text.
-    pub fn document(&self) -> Option<DocumentId> {
-        if let Uploaded::Stored { document, .. } = self { Some(*document) } else { None }
-    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

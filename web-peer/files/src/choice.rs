@@ -1,7 +1,6 @@
 //! Reads a table as the user has chosen.
 
 use bridge::files::{Choice, field_name};
-use node::state_machine::{FIELDS_MAX, TextFields, check_fields};
 use texts::{Encoding, Extraction, Genre, Options, Remark, TextColumn};
 
 /// A smaller file is previewed with all its rows, since it may be a table of fields.
@@ -18,10 +17,9 @@ pub fn extraction(choice: &Choice, encoding: Option<&str>) -> Extraction {
         .with_genre(choice.genre.as_deref().and_then(Genre::named))
 }
 
-/// The wanted fields of a text that the cluster can store.
-pub fn fields(choice: &Choice, cells: Vec<(String, String)>) -> TextFields {
-    let wanted = cells.into_iter().filter_map(|(header, value)| Some((field_of(choice, &header)?, value)));
-    wanted.filter(|field| check_fields(&[field.clone()].into()).is_ok()).take(FIELDS_MAX).collect()
+/// The wanted fields of a text.
+pub fn fields(choice: &Choice, cells: Vec<(String, String)>) -> Vec<(String, String)> {
+    cells.into_iter().filter_map(|(header, value)| Some((field_of(choice, &header)?, value))).collect()
 }
 
 /// The name of a column's field, if it is wanted.

@@ -6,7 +6,7 @@ use bridge::import::Group;
 use bridge::{Attachment, post_with};
 use js_sys::Uint8Array;
 use std::io;
-use texts::{Extraction, Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
+use texts::{Container, Extraction, Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use wasm_bindgen::JsValue;
 use web_sys::Blob;
 
@@ -14,8 +14,6 @@ use web_sys::Blob;
 struct Streaming<'a> {
     target: &'a JsValue,
     sink: PageSink<'a>,
-    /// Of the text that has begun.
-    name: String,
 }
 
 pub fn read(
@@ -25,7 +23,7 @@ pub fn read(
     blob: Blob,
     sink: PageSink<'_>,
 ) -> io::Result<()> {
-    let mut streaming = Streaming { target, sink, name: String::new() };
+    let mut streaming = Streaming { target, sink };
     let read = extraction.with_groups(true).read(name, BlobFile::new(blob), &mut streaming);
     read.or_else(|why| streaming.refused(name, why))
 }
@@ -33,16 +31,15 @@ pub fn read(
 fn send(
     target: &JsValue,
     sink: &PageSink<'_>,
-    name: String,
     RowGroup { mut rows, text_columns, downloaded }: RowGroup,
 ) -> io::Result<()> {
     if downloaded.is_none() {
         rows.columns.rename_cells(|header| choice::field_of(sink.choice, header));
     }
-    let namesakes = sink.namesakes(&name);
+    let table = &sink.text.as_ref().ok_or(io::ErrorKind::InvalidInput)?.part;
     let group = Group {
-        name,
-        namesakes,
+        name: table.name.clone(),
+        namesakes: table.namesakes,
         text_columns,
         rows: rows.columns.len(),
         text_bytes: rows.texts.len() as u32,
@@ -66,9 +63,8 @@ impl Streaming<'_> {
 }
 
 impl TextSink for Streaming<'_> {
-    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
-        name.clone_into(&mut self.name);
-        self.sink.begin(name, kind)
+    fn begin(&mut self, name: &str, kind: Kind, container: Container) -> io::Result<()> {
+        self.sink.begin(name, kind, container)
     }
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {
@@ -76,7 +72,7 @@ impl TextSink for Streaming<'_> {
     }
 
     fn rows(&mut self, group: RowGroup) -> io::Result<()> {
-        send(self.target, &self.sink, self.name.clone(), group)
+        send(self.target, &self.sink, group)
     }
 
     fn remark(&mut self, remark: Remark) -> io::Result<()> {

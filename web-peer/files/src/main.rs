@@ -6,14 +6,12 @@ mod groups;
 
 use bridge::files::{Choice, FromFiles, OwnedSheet, RefusedFile, TextOfFile, TextsOfJob, ToFiles};
 use bridge::{Attachment, from_value, on_demand, post, post_with};
-use catalogue::{DownloadedHandIn, Pupil, RoundKey};
 use js_sys::{Array, Uint8Array};
-use node::state_machine::{Job, JobState, Origin};
-use rows::labels::Labeller;
-use std::collections::BTreeMap;
+use node::state_machine::{Job, JobState};
 use std::io::{self, Read};
 use tables::{Format, Sheet};
-use texts::{Evidence, Extraction, HandIn, Kind, Labels, Metadata, Refusal, Remark, RowGroup, TextSink};
+use texts::{Container, Extraction, Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
+use uploads::{Extracted, Part, Parts};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
 use words::{CountReport, ReportDocument};
@@ -44,14 +42,9 @@ fn main() {
             }
             Ok((ToFiles::ReadGroups { name, encoding, choice }, Attachment::Blob(blob))) => {
                 let chosen = choice::parse(choice.as_deref());
-                let sink = PageSink::new(&name, &chosen);
-                let read = groups::read(
-                    &target,
-                    choice::extraction(&chosen, encoding.as_deref()),
-                    &name,
-                    blob,
-                    sink,
-                );
+                let extraction = choice::extraction(&chosen, encoding.as_deref());
+                let sink = PageSink::new(&name, &extraction, &chosen);
+                let read = groups::read(&target, extraction, &name, blob, sink);
                 post(&target, &read.map_or(FromFiles::Crashed, |()| FromFiles::Done))
             }
             Ok((ToFiles::Write { form, job, texts }, Attachment::Blob(table))) => {
@@ -76,7 +69,7 @@ fn read(
     let chosen = choice::parse(choice);
     // Without a column, only a room's download has groups.
     let extraction = choice::extraction(&chosen, encoding).with_groups(!chosen.by_row);
-    let mut sink = PageSink::new(name, &chosen);
+    let mut sink = PageSink::new(name, &extraction, &chosen);
 
     // Extracting the text of a long table would only show that it is one.
     let is_long_table = choice.is_none() && choice::is_long_table(name, blob.size());
@@ -152,19 +145,17 @@ fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<
 /// Collects the extracted texts for the page. The browser holds their content.
 struct PageSink<'a> {
     text: Option<PendingText>,
-    tables: Option<Labeller>,
+    parts: Parts,
     choice: &'a Choice,
     messages: Vec<(FromFiles, Attachment)>,
     /// Whether all texts so far are tables.
     is_table: Option<bool>,
-    /// How many texts have begun with each name.
-    names: BTreeMap<String, usize>,
 }
 
 struct PendingText {
-    name: String,
+    part: Part,
     kind: Kind,
-    parts: Array,
+    blobs: Array,
     waiting: Vec<u8>,
     foreign: Vec<String>,
     remarks: Vec<Remark>,
@@ -173,26 +164,18 @@ struct PendingText {
 }
 
 impl<'a> PageSink<'a> {
-    fn new(file: &str, choice: &'a Choice) -> PageSink<'a> {
-        let tables =
-            choice.column.as_ref().map(|column| Labeller::new(file, choice.sheet.as_deref(), column));
-        PageSink { text: None, tables, choice, messages: Vec::new(), is_table: None, names: BTreeMap::new() }
-    }
-
-    /// How many texts with this name came before the latest one.
-    fn namesakes(&self, name: &str) -> usize {
-        self.names.get(name).map_or(0, |begun| begun - 1)
+    fn new(file: &str, extraction: &Extraction, choice: &'a Choice) -> PageSink<'a> {
+        let parts = Parts::of(file, extraction);
+        PageSink { text: None, parts, choice, messages: Vec::new(), is_table: None }
     }
 }
 
 impl TextSink for PageSink<'_> {
-    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
-        *self.names.entry(name.to_owned()).or_default() += 1;
-        let (name, parts) = (name.to_owned(), Array::new());
+    fn begin(&mut self, name: &str, kind: Kind, container: Container) -> io::Result<()> {
         self.text = Some(PendingText {
-            name,
+            part: self.parts.begin(name.to_owned(), container),
             kind,
-            parts,
+            blobs: Array::new(),
             waiting: Vec::new(),
             foreign: Vec::new(),
             remarks: Vec::new(),
@@ -230,7 +213,7 @@ impl TextSink for PageSink<'_> {
         Ok(())
     }
 
-    fn end(&mut self, about: Metadata) -> io::Result<()> {
+    fn end(&mut self, mut about: Metadata) -> io::Result<()> {
         let Some(mut text) = self.text.take() else { return Ok(()) };
         let content = text.content()?;
         // Interviews are often typed into a table.
@@ -238,41 +221,15 @@ impl TextSink for PageSink<'_> {
         let is_play = text.remarks.contains(&Remark::StageDirections);
         let is_table = cells * 3 > lines * 2 || is_play || about.notes.iter().any(choice::asks_for_column);
         self.is_table = Some(self.is_table != Some(false) && is_table);
+
         // The user has been asked about these.
-        let notes = about
-            .notes
-            .iter()
-            .filter(|note| !matches!(note, Remark::Annotations | Remark::SeveralSheets { .. }))
-            .chain(&text.remarks)
-            .map(Remark::to_string)
-            .collect();
-        let origin = Origin {
-            kind: text.kind.to_string(),
-            encoding: about.encoding.map(|found| found.encoding.name().to_owned()),
-            is_guess: about.encoding.is_some_and(|found| found.by == Evidence::Guess),
-            reader: texts::VERSION,
-            words_by_space: None,
-            characters: None,
-        };
-        let labels = about.labels(&text.remarks).map(Labels::encode);
-        let fields = choice::fields(self.choice, about.fields);
-        let table = match &about.downloaded {
-            Some(downloaded) => downloaded.table.clone(),
-            None => self.tables.as_mut().map(|tables| tables.of(&text.name)),
-        };
-        let is_encoding_doubtful = about.encoding.is_some_and(|found| found.is_doubtful());
+        about.notes.retain(|note| !matches!(note, Remark::Annotations | Remark::SeveralSheets { .. }));
+        about.fields = choice::fields(self.choice, about.fields);
         let extracted = TextOfFile {
-            namesakes: self.namesakes(&text.name),
-            name: text.name,
-            origin,
-            notes,
-            is_encoding_doubtful,
+            part: text.part,
+            is_encoding_doubtful: about.encoding.is_some_and(|found| found.is_doubtful()),
+            read: Extracted::new(text.kind, about, &text.remarks),
             foreign: text.foreign,
-            fields,
-            table,
-            labels,
-            may_be_copy: about.downloaded.as_ref().is_some_and(|text| text.may_be_copy),
-            hand_in: about.downloaded.and_then(|text| text.hand_in).map(hand_in),
         };
         self.messages.push((FromFiles::Text(extracted), content));
         Ok(())
@@ -292,16 +249,16 @@ impl TextSink for PageSink<'_> {
 
 impl PendingText {
     fn content(&mut self) -> io::Result<Attachment> {
-        if self.parts.length() == 0 && self.waiting.len() <= SHORT_TEXT_BYTES {
+        if self.blobs.length() == 0 && self.waiting.len() <= SHORT_TEXT_BYTES {
             return Ok(Attachment::Bytes(self.waiting.as_slice().into()));
         }
         self.hand_over()?;
-        blob_of(&self.parts).map(Attachment::Blob)
+        blob_of(&self.blobs).map(Attachment::Blob)
     }
 
     fn hand_over(&mut self) -> io::Result<()> {
         let part = Array::of1(&Uint8Array::from(self.waiting.as_slice()));
-        self.parts.push(&blob_of(&part)?.into());
+        self.blobs.push(&blob_of(&part)?.into());
         self.waiting.clear();
         Ok(())
     }
@@ -318,10 +275,6 @@ impl PendingText {
             }
         }
     }
-}
-
-fn hand_in(HandIn { round, round_key, browser, pupil }: HandIn) -> DownloadedHandIn {
-    DownloadedHandIn { round, key: round_key.map(RoundKey), pupil: Pupil { browser, name: pupil } }
 }
 
 fn blob_of(parts: &Array) -> io::Result<Blob> {

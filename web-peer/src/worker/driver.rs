@@ -95,7 +95,7 @@ impl Driver {
         disk_failure: Option<&str>,
         signals: Signals,
     ) -> Result<Driver, String> {
-        let mut rng = Rng::new(random_seed().map_err(|_| "this browser has no random number generator")?);
+        let mut rng = Rng::new(random_bytes().map_err(|_| "this browser has no random number generator")?);
         let home = home::open(start, slots, disk_failure, rng.bytes(), || tell_page(&ToPage::Opened)).await;
         let home = home.map_err(|error| format!("the node cannot make a store: {error}"))?;
         let clock = Clock::start().ok_or("this browser has no clock")?;
@@ -473,8 +473,8 @@ fn profile_of(start: &Start, home: &NodeStorage) -> Profile {
     }
 }
 
-fn random_seed() -> Result<[u8; 32], JsValue> {
-    let mut seed = [0; 32];
-    scope().crypto()?.get_random_values_with_u8_array(&mut seed)?;
-    Ok(seed)
+pub(super) fn random_bytes<const N: usize>() -> Result<[u8; N], JsValue> {
+    let mut bytes = [0; N];
+    scope().crypto()?.get_random_values_with_u8_array(&mut bytes)?;
+    Ok(bytes)
 }

@@ -1,23 +1,22 @@
-//! Streams a text from the page into the cluster, with a bounded window of chunks in flight.
+//! Streams a text from the page into the cluster, with retries and reports of its progress.
 
+use super::driver::random_bytes;
 use super::signal::{Signal, Signals};
 use super::tell_page;
-use base::ids::{Hash, UploadId};
-use base::limits;
+use base::ids::{DocumentId, UploadId};
 use bridge::failure::{request_error, text_of};
-use bridge::{Attachment, CallId, ToPage, UploadOptions, UploadProgress, Uploaded};
-use bytes::Bytes;
+use bridge::{Attachment, CallId, ToPage, UploadOptions, UploadProgress};
 use catalogue::Rights;
 use futures_channel::oneshot;
-use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt as _, StreamExt as _};
+use futures_util::FutureExt as _;
+use futures_util::future::LocalBoxFuture;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use std::cell::Cell;
 use std::rc::Rc;
+use uploads::{Cluster, Session, TextUpload, Uploaded, may_repeat};
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
-use words::Chunker;
 
 /// The size of one read.
 const SLICE_BYTES: usize = 1 << 20;
@@ -34,9 +33,9 @@ pub struct Upload {
 impl Upload {
     pub fn start(id: CallId, options: UploadOptions, text: Attachment, signals: Signals) -> Upload {
         let cancelled = Rc::new(Cell::new(false));
-        let work = Work { id, text, signals: signals.clone(), cancelled: cancelled.clone() };
+        let node = OwnNode { signals: signals.clone(), cancelled: cancelled.clone() };
         spawn_local(async move {
-            let result = work.carry_out(options).await;
+            let result = store(node, id, options, &text).await;
             // Reply directly, because the node may have stopped while the page is still waiting.
             tell_page(&ToPage::Uploaded { id, result });
             signals.send(Signal::UploadEnded(id));
@@ -49,153 +48,99 @@ impl Upload {
     }
 }
 
-struct Work {
+async fn store(
+    node: OwnNode,
     id: CallId,
-    text: Attachment,
+    UploadOptions { name, retention, origin, details }: UploadOptions,
+    text: &Attachment,
+) -> Result<Uploaded, RequestError> {
+    let mut upload = TextUpload::new(Session::open(node.clone(), name, retention, None).await?);
+    if let Some(details) = details {
+        // The node knows better what this tab may do.
+        upload.session.describe(*details, Rights::All).await?;
+    }
+
+    let report = |session: &Session<OwnNode>| {
+        let progress = UploadProgress { bytes: text.size(), bytes_stored: session.bytes_stored() };
+        node.signals.send(Signal::Tell(ToPage::UploadProgress { id, progress }));
+    };
+    for at in (0..text.size()).step_by(SLICE_BYTES) {
+        let slice = text.read(at, SLICE_BYTES).await.map_err(unreadable)?;
+        if node.cancelled.get() {
+            return Err(request_error(ErrorCode::Conflict, "the upload was cancelled", "start it again"));
+        }
+
+        let stored_before = upload.session.bytes_stored();
+        upload.push(&slice).await?;
+        // Otherwise the page would see no progress until the window is full.
+        upload.session.next_confirmation().now_or_never().flatten().transpose()?;
+        if upload.session.bytes_stored() > stored_before {
+            report(&upload.session);
+        }
+    }
+
+    upload.flush().await?;
+    while let Some(stored) = upload.session.next_confirmation().await {
+        stored?;
+        report(&upload.session);
+    }
+    upload.finish(origin).await
+}
+
+/// The node in this worker, as one upload sees it. Requests that fail while the room is unavailable are repeated.
+#[derive(Clone)]
+struct OwnNode {
     signals: Signals,
     cancelled: Rc<Cell<bool>>,
 }
 
-impl Work {
-    async fn carry_out(&self, options: UploadOptions) -> Result<Uploaded, RequestError> {
-        let UploadOptions { name, retention, origin, details } = options;
-        let upload = match self.ask(Request::OpenUpload { name, retention, document: None }).await? {
-            Reply::UploadOpened { upload } => upload,
-            _ => return Err(unexpected()),
-        };
-        // The node knows better what this tab may do.
-        if let Some(details) = details {
-            self.ask(Request::DescribeUpload { upload, details, rights: Rights::All }).await?;
-        }
-
-        let chunker = match self.send_chunks(upload).await {
-            Ok(chunker) => chunker,
-            Err(error) => {
-                let _best_effort = self.ask_once(Request::AbortUpload { upload }).await;
-                return Err(error);
-            }
-        };
-
-        let origin = origin.map(|origin| origin.counted_by(&chunker));
-        match self.ask(Request::FinishUpload { upload, origin }).await? {
-            Reply::Placed { document, report, .. } => Ok(Uploaded::Stored { document: document.id, report }),
-            Reply::Document(document) => {
-                Ok(Uploaded::Stored { document: document.id, report: Box::default() })
-            }
-            Reply::InDoubt(doubt) => {
-                let _best_effort = self.ask_once(Request::AbortUpload { upload }).await;
-                Ok(Uploaded::InDoubt(doubt))
-            }
-            _ => Err(unexpected()),
-        }
-    }
-
-    /// Returns the chunker, which has counted the text's words and characters.
-    async fn send_chunks(&self, upload: UploadId) -> Result<Chunker, RequestError> {
-        let mut progress = UploadProgress { bytes: self.text.size(), bytes_stored: 0 };
-        let mut report = |stored: u64| {
-            progress.bytes_stored += stored;
-            self.signals.send(Signal::Tell(ToPage::UploadProgress { id: self.id, progress }));
-        };
-        let mut chunks = Chunks { text: &self.text, at: 0, chunker: Chunker::new() };
-        let mut on_their_way = FuturesUnordered::new();
-        let mut positions = 0u32..;
-        while let Some(chunk) = chunks.next().await? {
-            if self.cancelled.get() {
-                return Err(request_error(ErrorCode::Conflict, "the upload was cancelled", "start it again"));
-            }
-            if on_their_way.len() >= limits::UPLOAD_WINDOW_CHUNKS
-                && let Some(stored) = on_their_way.next().await
-            {
-                report(stored?);
-            }
-            let position = positions.next().ok_or_else(too_long)?;
-            on_their_way.push(self.send_chunk(upload, position, chunk));
-            // A chunk is not sent until its future is polled.
-            if let Some(Some(stored)) = on_their_way.next().now_or_never() {
-                report(stored?);
-            }
-        }
-        while let Some(stored) = on_their_way.next().await {
-            report(stored?);
-        }
-        Ok(chunks.chunker)
-    }
-
-    async fn send_chunk(&self, upload: UploadId, position: u32, bytes: Bytes) -> Result<u64, RequestError> {
-        let length = bytes.len() as u64;
-        let hash = Hash::of(&bytes);
-        self.ask(Request::UploadChunk { upload, position, hash, bytes }).await.map(|_| length)
-    }
-
-    /// Retries on temporary errors. All upload requests are idempotent.
-    async fn ask(&self, request: Request) -> Result<Reply, RequestError> {
-        let mut attempt = 1;
-        loop {
-            let error = match self.ask_once(request.clone()).await {
-                Ok(reply) => return Ok(reply),
-                Err(error) => error,
-            };
-            let passes = match error.code {
-                ErrorCode::NotReady | ErrorCode::NoQuorum | ErrorCode::Busy => true,
-                ErrorCode::Timeout | ErrorCode::UnknownOutcome => {
-                    matches!(request, Request::UploadChunk { .. } | Request::FinishUpload { .. })
-                }
-                _ => false,
-            };
-            if !passes || attempt == ATTEMPTS_MAX || self.cancelled.get() || self.signals.are_unheard() {
-                return Err(error);
-            }
-            attempt += 1;
-            TimeoutFuture::new(ATTEMPT_INTERVAL_MS).await;
-        }
-    }
-
-    async fn ask_once(&self, request: Request) -> Result<Reply, RequestError> {
+impl OwnNode {
+    /// Sends the request before the future is polled.
+    fn ask_once(&self, request: Request) -> impl Future<Output = Result<Reply, RequestError>> + use<> {
         let (reply, answer) = oneshot::channel();
         let is_change = request.is_change();
         self.signals.send(Signal::Call { request, reply });
-        answer.await.unwrap_or_else(|oneshot::Canceled| {
-            let hint = "start it again, then upload the text again";
-            Err(RequestError::stopped(is_change, "this tab's node has stopped", hint))
+        answer.map(move |answer| {
+            answer.unwrap_or_else(|oneshot::Canceled| {
+                let hint = "start it again, then upload the text again";
+                Err(RequestError::stopped(is_change, "this tab's node has stopped", hint))
+            })
         })
     }
 }
 
-/// Splits a text into chunks, with at most one slice and one chunk in memory.
-struct Chunks<'a> {
-    text: &'a Attachment,
-    at: u64,
-    chunker: Chunker,
-}
+impl Cluster for OwnNode {
+    type Sent = LocalBoxFuture<'static, Result<Reply, RequestError>>;
 
-impl Chunks<'_> {
-    async fn next(&mut self) -> Result<Option<Bytes>, RequestError> {
-        let size = self.text.size();
-        loop {
-            if let Some(chunk) = self.chunker.next_chunk() {
-                return Ok(Some(chunk));
+    fn send(&self, request: Request) -> Self::Sent {
+        let mut attempt = self.ask_once(request.clone());
+        let node = self.clone();
+        let retrying = async move {
+            for _ in 1..ATTEMPTS_MAX {
+                let outcome = attempt.await;
+                let is_temporary = outcome.as_ref().is_err_and(|error| may_repeat(&request, error.code));
+                if !is_temporary || node.cancelled.get() || node.signals.are_unheard() {
+                    return outcome;
+                }
+
+                TimeoutFuture::new(ATTEMPT_INTERVAL_MS).await;
+                attempt = node.ask_once(request.clone());
             }
-            if self.at >= size {
-                return Ok(self.chunker.finish());
-            }
-            self.chunker.push(&self.text.read(self.at, SLICE_BYTES).await.map_err(unreadable)?);
-            self.at += SLICE_BYTES as u64;
-        }
+            attempt.await
+        };
+        retrying.boxed_local()
+    }
+
+    fn new_id(&self) -> DocumentId {
+        DocumentId::from_bytes(random_bytes().expect("the node has had random numbers too"))
+    }
+
+    fn abandon(&self, upload: UploadId) {
+        spawn_local(uploads::discard(self.clone(), upload));
     }
 }
 
 fn unreadable(thrown: JsValue) -> RequestError {
     let message = format!("the file cannot be read: {}", text_of(&thrown));
     request_error(ErrorCode::BadRequest, &message, "it may have been changed or deleted: choose it again")
-}
-
-fn too_long() -> RequestError {
-    request_error(ErrorCode::TooLarge, "the text has too many chunks", "split the text")
-}
-
-/// It does not show the reply, since the code that formats every kind of reply would be in the first load.
-fn unexpected() -> RequestError {
-    let message = "the node sent an unexpected reply to an upload";
-    request_error(ErrorCode::Internal, message, "this is a bug in wordraft: please report it")
 }

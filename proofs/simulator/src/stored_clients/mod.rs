@@ -131,7 +131,7 @@ impl StoredClients {
     fn poll(&mut self) -> Result<Vec<Call>, Violation> {
         for (link, upload) in self.room.take_abandoned() {
             self.tasks.push(Box::pin(async move {
-                stored::tables::discard(link, upload).await;
+                uploads::discard(link, upload).await;
                 Ok(())
             }));
         }

@@ -26,6 +26,7 @@ use std::fmt::Debug;
 use std::rc::Rc;
 use std::sync::Arc;
 use stored::{Catalogue, Cluster as _, CorpusError, Selected, ServiceResult, Source, StoredCorpus};
+use uploads::Session;
 use words::{Mode, Table};
 
 const PAUSE: Duration = Duration::from_millis(600);
@@ -100,16 +101,13 @@ impl Client {
         let chunks = workload::text(number, true, &mut self.room.rng());
 
         let name = format!("{NAME} {number}");
-        let open = Request::OpenUpload { name, retention: Retention::Keep, document: None };
-        let Reply::UploadOpened { upload } = link.send(open).await? else { unreachable!("another reply") };
-        for (position, bytes) in (0..).zip(chunks) {
-            let hash = Hash::of(&bytes);
-            self.notes.borrow_mut().chunks.insert(hash, bytes.clone());
-            link.send(Request::UploadChunk { upload, position, hash, bytes }).await?;
+        let mut session = Session::open(link.clone(), name, Retention::Keep, None).await?;
+        for chunk in chunks {
+            self.notes.borrow_mut().chunks.insert(Hash::of(&chunk), chunk.clone());
+            session.put(chunk).await?;
         }
 
-        let finish = Request::FinishUpload { upload, origin: None };
-        let Reply::Document(text) = link.send(finish).await? else { unreachable!("another reply") };
+        let Reply::Document(text) = session.finish(None).await? else { unreachable!("another reply") };
         self.notes.borrow_mut().texts.push(text.id);
         Ok(())
     }

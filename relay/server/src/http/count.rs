@@ -10,7 +10,7 @@ use super::keep_alive;
 use super::query::Query;
 use crate::api::{CountedFile, Options, view};
 use crate::driver::NodeHandle;
-use crate::service::{NewFile, Placing, deleted_result, report};
+use crate::service::{NewFile, deleted_result, report};
 use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
@@ -22,6 +22,7 @@ use futures_util::Stream;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{JobState, Retention};
 use serde::Deserialize;
+use uploads::Placing;
 use utoipa::IntoParams;
 use words::Mode;
 
@@ -113,7 +114,7 @@ async fn counted(
     let id = |number| key.document("count", number);
     let (documents, refused) = match read_options(encoding.as_deref(), column, sheet, taken_as.as_deref())? {
         Some(options) => {
-            let file = NewFile { name, retention, placing: Placing::new(Rights::Own(None)) };
+            let file = NewFile::new(name, retention, Placing::new(Rights::Own(None)));
             let taken = node.store_file(file, options, id, text).await?;
             (taken.texts.iter().map(|text| text.document.id).collect(), view::refused_files(&taken))
         }

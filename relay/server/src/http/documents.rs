@@ -14,7 +14,7 @@ use crate::api::{
 use crate::driver::NodeHandle;
 use crate::intake::{Cause, ENCODINGS_HINT, Encoding, Extraction, Options, TextColumn, Unreadable};
 use crate::long_work;
-use crate::service::{NewFile, Placing, Stored, Target};
+use crate::service::{NewFile, Stored};
 use api::{Renaming, Replace, code};
 use axum::Json;
 use axum::body::{Body, Bytes};
@@ -33,6 +33,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use stored::views::Extent;
 use texts::{Genre, Labels};
+use uploads::{Placing, Target, tidy};
 use utoipa::{IntoParams, ToSchema};
 
 #[derive(Clone, Debug, Serialize, Deserialize, IntoParams)]
@@ -222,9 +223,8 @@ pub struct Adding {
 impl AddParameters {
     pub fn check(mut self, rights: Rights) -> ApiResult<Adding> {
         self.name = named(self.name)?;
-        let placing = self.placing(rights)?;
-        let AddParameters { name, keep, encoding, column, sheet, rows, r#as: taken_as, .. } = self;
-        let retention = if keep { Retention::Keep } else { Retention::Transient };
+        let file = self.new_file(rights)?;
+        let AddParameters { encoding, column, sheet, rows, r#as: taken_as, .. } = self;
         let mut options = read_options(encoding.as_deref(), column, sheet, taken_as.as_deref())?;
         if rows {
             let column = options.as_mut().and_then(|it| it.options.column.as_mut()).ok_or_else(|| {
@@ -233,16 +233,18 @@ impl AddParameters {
             })?;
             column.by_row = true;
         }
-        Ok(Adding { file: NewFile { name, retention, placing }, extraction: options })
+        Ok(Adding { file, extraction: options })
     }
 
-    fn placing(&self, rights: Rights) -> ApiResult<Placing> {
+    fn new_file(&self, rights: Rights) -> ApiResult<NewFile> {
+        let target = self.target(rights)?;
+        let fields = self.fields.as_deref().map(fields_in).transpose()?.unwrap_or_default();
         let name_fields = self.name_fields.as_deref().map(str::parse).transpose();
-        Ok(Placing {
-            rights,
+        Ok(NewFile {
+            name: self.name.clone(),
+            retention: if self.keep { Retention::Keep } else { Retention::Transient },
+            placing: Placing { rights, target, fields: tidy(fields) },
             bytes: self.bytes,
-            target: self.target(rights)?,
-            fields: self.fields.as_deref().map(fields_in).transpose()?.unwrap_or_default(),
             path_fields: self.path_fields.as_deref().map(fields_in).transpose()?,
             name_fields: name_fields
                 .map_err(|hint| ApiError::bad_request("name_fields names no field").hint(hint))?,

@@ -1,13 +1,12 @@
 //! What a server needs of a file, in a form that can leave the process that has read it.
 
-use super::{Extraction, Kind, Preview, Refusal, origin};
+use super::{Extraction, Kind, Preview, Refusal};
 use bytes::Bytes;
-use catalogue::{DownloadedHandIn, Pupil, RoundKey};
-use node::state_machine::Origin;
 use rows::DownloadedTable;
 use serde::{Deserialize, Serialize};
 use std::io::Read;
-use texts::{HandIn, ReadEvent, Remark, RowGroup};
+use texts::{Container, ReadEvent, RowGroup};
+use uploads::Extracted;
 
 /// What to do with a file.
 #[derive(Default)]
@@ -28,9 +27,10 @@ impl Task {
 pub enum Event {
     Begin {
         name: String,
+        container: Container,
     },
     Text(Bytes),
-    End(Extracted),
+    End(Box<Extracted>),
     /// One of several texts is unreadable.
     Refused {
         name: String,
@@ -50,26 +50,6 @@ pub struct Rows {
     pub columns: Bytes,
     pub text_columns: Vec<String>,
     pub downloaded: Option<DownloadedTable>,
-}
-
-/// What is known about a text besides its content.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct Extracted {
-    pub origin: Origin,
-    pub notes: Vec<String>,
-    /// Such as the sender of an e-mail.
-    pub fields: Vec<(String, String)>,
-    /// Those of a transcript, encoded.
-    pub labels: Option<Bytes>,
-    pub downloaded: Option<Box<Downloaded>>,
-}
-
-/// What a room knew of a text in its download. See [`texts::DownloadedText`].
-#[derive(Debug, Serialize, Deserialize)]
-pub struct Downloaded {
-    pub hand_in: Option<DownloadedHandIn>,
-    pub table: Option<String>,
-    pub may_be_copy: bool,
 }
 
 /// Why a file was not read.
@@ -103,10 +83,6 @@ impl From<Refusal> for Unreadable {
     }
 }
 
-fn hand_in(HandIn { round, round_key, browser, pupil }: HandIn) -> DownloadedHandIn {
-    DownloadedHandIn { round, key: round_key.map(RoundKey), pupil: Pupil { browser, name: pupil } }
-}
-
 /// Reads a file, and passes its events to `receive` until that returns `false`.
 pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl FnMut(Event) -> bool) {
     if let Some(rows) = task.preview {
@@ -121,10 +97,10 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
     let mut current = Kind::Plain;
     let mut remarks = Vec::new();
     task.extraction.read_events(name, file, &mut |event| match event {
-        ReadEvent::Begin { name, kind } => {
+        ReadEvent::Begin { name, kind, container } => {
             current = kind;
             remarks.clear();
-            receive(Event::Begin { name })
+            receive(Event::Begin { name, container })
         }
         ReadEvent::Text(piece) => receive(Event::Text(piece)),
         ReadEvent::Rows(group) => {
@@ -136,19 +112,7 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
             remarks.push(remark);
             true
         }
-        ReadEvent::End(about) => receive(Event::End(Extracted {
-            origin: origin(current, &about),
-            notes: about.notes.iter().chain(&remarks).map(Remark::to_string).collect(),
-            labels: about.labels(&remarks).map(|labels| labels.encode().into()),
-            downloaded: about.downloaded.map(|text| {
-                Box::new(Downloaded {
-                    hand_in: text.hand_in.map(hand_in),
-                    table: text.table,
-                    may_be_copy: text.may_be_copy,
-                })
-            }),
-            fields: about.fields,
-        })),
+        ReadEvent::End(about) => receive(Event::End(Box::new(Extracted::new(current, about, &remarks)))),
         ReadEvent::Refused { name, why } => receive(Event::Refused { name, why: why.into() }),
         ReadEvent::Failed(why) => receive(Event::Failed(why.into())),
     });

@@ -14,12 +14,11 @@ mod parent;
 mod protocol;
 
 use bytes::{Buf as _, Bytes};
-use node::state_machine::Origin;
 use std::io::{self, Read};
-use texts::{Evidence, HEAD_BYTES, Metadata};
+use texts::HEAD_BYTES;
 use tokio::sync::mpsc;
 
-pub use events::{Cause, Event, Extracted, Rows, Task, Unreadable};
+pub use events::{Cause, Event, Rows, Task, Unreadable};
 pub use texts::{Encoding, Extraction, Kind, Options, Preview, Refusal, TextColumn, read_first};
 
 /// The hint for an unknown encoding name.
@@ -85,17 +84,5 @@ impl Read for Source {
             self.piece = piece;
         }
         (&mut self.piece).reader().read(buffer)
-    }
-}
-
-/// Builds the record of a text's source file. The upload adds the counts.
-pub fn origin(kind: Kind, about: &Metadata) -> Origin {
-    Origin {
-        kind: kind.to_string(),
-        encoding: about.encoding.map(|found| found.encoding.name().to_owned()),
-        is_guess: about.encoding.is_some_and(|found| found.by == Evidence::Guess),
-        reader: texts::VERSION,
-        words_by_space: None,
-        characters: None,
     }
 }

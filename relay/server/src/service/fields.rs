@@ -1,7 +1,6 @@
 //! Sets the fields (metadata) of stored texts, resolving names and paths to documents.
 
 use super::ServiceResult;
-use super::placing::tidy;
 use crate::driver::NodeHandle;
 use crate::long_work;
 use base::ids::DocumentId;
@@ -16,6 +15,7 @@ use stored::Catalogue;
 use stored::chosen::{AllFields, refusal, unknown};
 use stored::names::Names;
 use stored::tables::{EDITED_ROWS_MAX, describe_rows};
+use uploads::tidy;
 
 impl NodeHandle {
     /// Sets fields of the texts with these names or ids. An empty value removes a field. Returns the number of texts.

@@ -1,32 +1,27 @@
 //! Stores the texts of an uploaded file while it is being read.
 
 use super::imports::Groups;
-use super::placing::{Part, Placing, Target, tidy};
-use super::upload::{About, Placed, Unplaced};
-use super::{ServiceResult, unexpected_reply};
+use super::{NewFile, ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{
-    self, Cause, Event, Extracted, Extraction, Kind, Preview, Refusal, Rows, Task, Unreadable,
-};
+use crate::intake::{self, Cause, Event, Extraction, Preview, Refusal, Rows, Task, Unreadable};
 use crate::long_work;
 use api::OtherVersions;
 use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
 use catalogue::identity::Doubt;
-use catalogue::{Answer, BATCH_MAX, Container, Edit, Fields, Origin, Placement, Query, Report, Upload};
+use catalogue::{Answer, BATCH_MAX, Edit, Query, Report};
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
-use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fields};
-use rows::labels::Labeller;
-use std::collections::HashMap;
+use node::state_machine::{Document, TextFields};
 use std::pin::{Pin, pin};
 use std::sync::OnceLock;
 use std::task::Poll;
 use stored::names::some_of;
 use stored::tables::Imported;
 use tokio::sync::{Semaphore, mpsc};
+use uploads::{Extracted, Part, Parts, Placed, Placing, Target, Unplaced};
 
 /// The capacity of the channel to the reader.
 pub(super) const PIECES_WAITING: usize = 4;
@@ -73,25 +68,18 @@ impl Taken {
     fn new(placed: Placed, read: Option<Extracted>) -> Taken {
         let is_unchanged = placed.is_unchanged();
         let Placed { document, fields, report } = placed;
-        let mut text = StoredText { document, notes: Vec::new(), fields, is_unchanged };
+        let mut text = StoredText { document: *document, notes: Vec::new(), fields, is_unchanged };
 
         if let Some(read) = read {
-            let kept = fitting_fields(&read);
-            let left_out: Vec<&str> = read
-                .fields
-                .iter()
-                .map(|(name, _)| name.as_str())
-                .filter(|name| !kept.contains_key(*name))
-                .collect();
-            text.notes = read.notes.clone();
-            if !left_out.is_empty() {
-                let names = some_of(left_out.into_iter());
+            text.notes = read.notes;
+            if !read.fields_left_out.is_empty() {
+                let names = some_of(read.fields_left_out.iter().map(String::as_str));
                 text.notes.push(format!("these fields are too long or too many, and were left out: {names}"));
             }
             text.document.origin = Some(read.origin);
         }
         text.notes.extend(api::notes_on_fields(&report.guessed_fields, &report.fields_left_behind));
-        Taken(text, report)
+        Taken(text, *report)
     }
 }
 
@@ -126,24 +114,6 @@ impl StoredFile {
     }
 }
 
-/// A file, and how it is stored.
-pub struct NewFile {
-    pub name: String,
-    pub retention: Retention,
-    pub placing: Placing,
-}
-
-impl NewFile {
-    /// Temporary texts replace nothing, and make no way for themselves.
-    fn details(&self, upload: Upload) -> Option<(Upload, catalogue::Rights)> {
-        let is_needed = self.retention == Retention::Keep
-            || !upload.fields.is_empty()
-            || upload.labels.is_some()
-            || upload.table.is_some();
-        is_needed.then_some((upload, self.placing.rights))
-    }
-}
-
 impl NodeHandle {
     /// Stores a file's bytes as one text.
     pub async fn store_unchanged<E: From<RequestError> + From<Unreadable>>(
@@ -152,8 +122,8 @@ impl NodeHandle {
         id: Option<DocumentId>,
         content: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<StoredFile, E> {
-        let upload = file.placing.upload(&Part::whole(file.name.clone()), Fields::new());
-        let about = || About { origin: None, details: file.details(upload.clone()) };
+        let part = file.complete(Part::whole(file.name.clone()));
+        let about = || file.about(&part, None);
         let placed = self.store_text(file.name.clone(), file.retention, id, content, about).await?;
 
         let mut taken = StoredFile::new(&file.placing);
@@ -177,19 +147,13 @@ impl NodeHandle {
         content: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<StoredFile, E> {
         let _reader = self.take_reader()?;
-        let column = extraction.options.column.as_ref();
-        let labeller = |by_row: bool| {
-            let column = column.filter(|column| column.by_row == by_row)?;
-            Some(Labeller::new(&file.name, extraction.sheet.as_deref(), &column.name))
-        };
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
         let mut storing = Storing {
             node: self,
             file: &file,
             id: &id,
-            columns: labeller(false),
-            groups: Groups::new(labeller(true)),
-            names: HashMap::new(),
+            parts: Parts::of(&file.name, &extraction),
+            groups: Groups::of(&file.name, &extraction),
             events: intake::extract(
                 file.name.clone(),
                 source,
@@ -298,11 +262,8 @@ struct Storing<'a, I> {
     node: &'a NodeHandle,
     file: &'a NewFile,
     id: &'a I,
-    /// Set if a whole column is read as one text.
-    columns: Option<Labeller>,
+    parts: Parts,
     groups: Groups,
-    /// How many texts have had each name.
-    names: HashMap<String, usize>,
     events: mpsc::Receiver<Event>,
     /// An event that was received, and put back.
     peeked: Option<Event>,
@@ -315,7 +276,10 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
     async fn store<E: From<RequestError> + From<Unreadable>>(&mut self) -> Result<(), E> {
         while let Some(next) = self.next().await? {
             match next {
-                Event::Begin { name } => self.take::<E>(document_name(name)).await?,
+                Event::Begin { name, container } => {
+                    let part = self.file.complete(self.parts.begin(document_name(name), container));
+                    self.take::<E>(part).await?;
+                }
                 Event::Refused { name, why } => self.taken.refused.push((name, why)),
                 Event::Failed(why) => return Err(why.into()),
                 Event::Text(_) | Event::End(_) | Event::Preview(_) | Event::Rows(_) => {
@@ -348,11 +312,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         Ok(())
     }
 
-    async fn take<E: From<RequestError> + From<Unreadable>>(&mut self, name: String) -> Result<(), E> {
-        let seen = self.names.entry(name.clone()).or_default();
-        let table = self.columns.as_mut().map(|columns| columns.of(&name));
-        let part = Part { container: Container::of(&self.file.name, &name), namesakes: *seen, name, table };
-        *seen += 1;
+    async fn take<E: From<RequestError> + From<Unreadable>>(&mut self, part: Part) -> Result<(), E> {
         // A text must find its namesake stored, or it would be replaced by it.
         if part.namesakes > 0 {
             self.drain().await?;
@@ -374,7 +334,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                     begun.push(piece);
                 }
                 Some(Event::End(about)) => {
-                    self.send((self.id)(number), part, begun, about);
+                    self.send((self.id)(number), part, begun, *about);
                     return Ok(());
                 }
                 Some(Event::Refused { name, why }) => {
@@ -404,7 +364,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                 |next| match next {
                     Some(Event::Text(piece)) => Some(Ok(piece)),
                     Some(Event::End(of)) => {
-                        let _only_one = about.set(of);
+                        let _only_one = about.set(*of);
                         None
                     }
                     Some(Event::Refused { name, why }) => Some(Err(End::Refused(name, why))),
@@ -418,7 +378,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         let text = futures_util::stream::iter(begun.into_iter().map(Ok)).chain(rest);
         let file = self.file;
         let describe =
-            || about.get().map_or_else(|| file.about_unread(&part), |read| file.about(&part, read));
+            || about.get().map_or_else(|| file.about_unread(&part), |read| file.about(&part, Some(read)));
         match self.node.store_text(part.name.clone(), file.retention, (self.id)(number), text, describe).await
         {
             Ok(Ok(placed)) => self
@@ -442,7 +402,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         self.drain().await?;
         let table = self.groups.table(self.file, &part, (self.id)(number), &first)?;
 
-        let pattern = self.file.placing.name_fields.as_ref();
+        let pattern = self.file.name_fields.as_ref();
         match long_work::run_async(self.node.import(table, pattern, first, &mut self.events)).await {
             Ok(table) => {
                 self.groups.arrived.push(table.table);
@@ -465,41 +425,10 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
             let _permit = PERMITS.acquire().await;
             let text = futures_util::stream::iter(text.into_iter().map(ServiceResult::Ok));
             let placed = node
-                .store_text(part.name.clone(), file.retention, id, text, || file.about(&part, &read))
+                .store_text(part.name.clone(), file.retention, id, text, || file.about(&part, Some(&read)))
                 .await?;
             Ok(placed.map(|placed| Taken::new(placed, Some(read))).map_err(|why| (part.name, why)))
         }));
-    }
-}
-
-/// Those of the fields that a file has for its text which a room can store.
-fn fitting_fields(read: &Extracted) -> TextFields {
-    let fits =
-        |(name, value): &&(String, String)| check_fields(&[(name.clone(), value.clone())].into()).is_ok();
-    read.fields.iter().filter(fits).take(FIELDS_MAX).cloned().collect()
-}
-
-impl NewFile {
-    /// While a text is being read, it is described only by its size and by whose it is.
-    fn about_unread(&self, part: &Part) -> About {
-        let mut upload = Upload::new(Placement::ALONE, Fields::new());
-        upload.bytes = self.placing.bytes_of(part);
-        About { origin: None, details: self.details(upload) }
-    }
-
-    fn about(&self, part: &Part, read: &Extracted) -> About {
-        // Plain texts have fields only in a room's download, where someone may have typed them. An e-mail has them from its header.
-        let origin = if read.origin.kind == Kind::Plain.as_str() { Origin::Unknown } else { Origin::Read };
-        let mut upload = self.placing.upload(part, origin.of(tidy(fitting_fields(read))));
-        upload.labels.clone_from(&read.labels);
-        if let Some(known) = &read.downloaded {
-            upload.table.clone_from(&known.table);
-            upload.restore_source(&part.name, part.namesakes, known.may_be_copy);
-            if let Some(hand_in) = known.hand_in.clone() {
-                upload.restore_hand_in(hand_in, self.placing.rights);
-            }
-        }
-        About { origin: Some(read.origin.clone()), details: self.details(upload) }
     }
 }
 

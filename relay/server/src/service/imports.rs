@@ -1,13 +1,12 @@
 //! Stores the tables of an uploaded file in row groups.
 
-use super::files::{End, NewFile, withdrawn};
-use super::placing::Part;
-use super::{ServiceResult, defect, unexpected_reply};
+use super::files::{End, withdrawn};
+use super::{NewFile, ServiceResult, defect, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{Event, Rows};
+use crate::intake::{Event, Extraction, Rows};
 use base::ids::DocumentId;
 use base::limits;
-use catalogue::{Origin, Placement, Upload};
+use catalogue::{Origin, Placement};
 use local::NamePattern;
 use node::state_machine::TextFields;
 use questions::fields::is_same_field;
@@ -16,6 +15,7 @@ use rows::{Column, Columns, NewGroup};
 use stored::tables::{FromDownload, Import, Imported, NewTable};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
+use uploads::Part;
 
 /// Describes the tables of a file.
 pub(super) struct Groups {
@@ -26,7 +26,9 @@ pub(super) struct Groups {
 }
 
 impl Groups {
-    pub fn new(names: Option<Labeller>) -> Groups {
+    pub fn of(file: &str, extraction: &Extraction) -> Groups {
+        let column = extraction.options.column.as_ref().filter(|column| column.by_row);
+        let names = column.map(|column| Labeller::new(file, extraction.sheet.as_deref(), &column.name));
         Groups { names, arrived: Vec::new() }
     }
 
@@ -44,13 +46,14 @@ impl Groups {
             (None, None) => return Err(unexpected_reply()),
         };
         let placing = &file.placing;
-        let Upload { mut placement, mut fields, .. } = placing.upload(part, Origin::Unknown.of(own));
+        let mut placement = placing.placement(part);
+        let mut fields = placing.fields(part, own);
 
         // The first table of this name must not be replaced by the second.
         if let Placement::Project { part: name, .. } = &mut placement {
             name.push_str(&"\n".repeat(part.namesakes));
         }
-        if let Some(pattern) = &placing.name_fields {
+        if let Some(pattern) = &file.name_fields {
             fields.retain(|name, field| {
                 field.origin == Origin::Typed || pattern.names().all(|other| other != name)
             });
@@ -65,7 +68,7 @@ impl Groups {
             placement,
             fields,
             id,
-            bytes: placing.bytes_of(part),
+            bytes: part.bytes,
             download: first.downloaded.as_ref().map(|table| FromDownload { original: table.id, arrived }),
         })
     }

@@ -4,6 +4,7 @@
 
 mod archive;
 mod attempts;
+mod cluster;
 mod corpus;
 mod deletion;
 mod edits;
@@ -12,7 +13,7 @@ mod files;
 mod imports;
 mod keys;
 mod listing;
-mod placing;
+mod new_file;
 mod report;
 mod requests;
 mod rounds;
@@ -25,11 +26,11 @@ mod word_lists;
 pub(crate) use attempts::{Attempts, DamagedResults};
 pub(crate) use corpus::Admitted;
 pub use corpus::{Blocking, StoredCount};
-pub use files::{NewFile, StoredFile, StoredText};
+pub use files::{StoredFile, StoredText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
 pub(crate) use listing::CatalogueCache;
 pub use local::{stop_list, stop_lists};
-pub use placing::{Placing, Target};
+pub use new_file::NewFile;
 pub use questions::fields::value_of;
 pub use report::report;
 pub(crate) use rounds::HandIn;
@@ -43,14 +44,10 @@ pub use table::StoredTable;
 pub(crate) use tables::keep_tables_tidy;
 
 use node::api::{ErrorCode, RequestError};
+use uploads::unexpected_reply;
 
 pub(crate) fn defect(message: impl Into<String>) -> RequestError {
     request_error(ErrorCode::Internal, message, "this is a bug in wordraft: please report it")
-}
-
-/// The node's reply does not match the request.
-fn unexpected_reply() -> RequestError {
-    defect("the node sent an unexpected reply")
 }
 
 /// Turns `NotFound` into `None`.

@@ -30,7 +30,7 @@ impl HandIn {
         let about = texts::Metadata::default();
         is_text.then_some(HandIn {
             pieces: vec![content.clone()],
-            origin: intake::origin(Kind::Plain, &about),
+            origin: uploads::origin_of(Kind::Plain, &about),
             labels: None,
         })
     }

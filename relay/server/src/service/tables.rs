@@ -1,15 +1,10 @@
-//! Gives the work on tables its node, and keeps their blocks free of deleted rows.
+//! Keeps the blocks of tables free of deleted rows.
 
-use super::{ServiceResult, defect};
+use super::ServiceResult;
 use crate::driver::NodeHandle;
 use crate::long_work;
-use base::ids::{DocumentId, UploadId};
-use futures_util::FutureExt as _;
-use futures_util::future::{BoxFuture, Either, ready};
-use node::api::{Event, Reply, Request};
-use relay::os::random_bytes;
+use node::api::Event;
 use std::time::Duration;
-use stored::Cluster;
 use stored::tables::{self, Listing};
 use tokio::sync::broadcast::Receiver;
 use tokio::time::sleep;
@@ -22,51 +17,6 @@ const FOLLOWER_DELAY: Duration = Duration::from_secs(15);
 
 /// No event says that a row's time in the trash is over, or that this time was shortened.
 const TRASH_INTERVAL: Duration = Duration::from_secs(30);
-
-/// A task that ends when its handle is dropped.
-struct Task(tokio::task::JoinHandle<ServiceResult<Reply>>);
-
-impl Drop for Task {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
-}
-
-impl Cluster for NodeHandle {
-    type Sent =
-        Either<futures_util::future::Ready<ServiceResult<Reply>>, BoxFuture<'static, ServiceResult<Reply>>>;
-
-    fn send(&self, request: Request) -> Self::Sent {
-        let node = self.clone();
-        if let Request::UploadChunk { bytes, .. } = &request {
-            // The permit must be given back when the chunk is stored, even if its upload is waiting for its client.
-            let size = bytes.len() as u32;
-            let mut task = Task(tokio::spawn(async move {
-                let _permit = node.upload_bytes.acquire_many(size).await;
-                node.request(request).await
-            }));
-            return Either::Right(
-                async move { (&mut task.0).await.unwrap_or_else(|error| Err(defect(error.to_string()))) }
-                    .boxed(),
-            );
-        }
-
-        // The first poll sends it.
-        let mut reply = async move { node.request(request).await }.boxed();
-        match (&mut reply).now_or_never() {
-            Some(reply) => Either::Left(ready(reply)),
-            None => Either::Right(reply),
-        }
-    }
-
-    fn new_id(&self) -> DocumentId {
-        DocumentId::from_bytes(random_bytes())
-    }
-
-    fn abandon(&self, upload: UploadId) {
-        tokio::spawn(tables::discard(self.clone(), upload));
-    }
-}
 
 /// What the last look at the tables has found.
 #[derive(Clone, Copy, PartialEq)]

@@ -1,21 +1,18 @@
-//! Streams a text into the cluster, with a bounded window of chunks in flight.
+//! Streams a text into the cluster, and keeps its upload alive while the client is slow.
 
-use super::{ServiceResult, unexpected_reply};
+use super::unexpected_reply;
 use crate::driver::NodeHandle;
-use base::ids::{DocumentId, Hash, UploadId};
+use base::ids::DocumentId;
 use base::limits;
 use base::time::Duration;
 use bytes::Bytes;
-use catalogue::identity::Doubt;
-use catalogue::{Fate, Report, Rights, Upload};
-use futures_util::stream::FuturesUnordered;
+use catalogue::{Rights, Upload};
 use futures_util::{Stream, StreamExt as _};
-use node::api::{ErrorCode, Reply, Request, RequestError};
-use node::state_machine::{Document, Origin, Retention, TextFields};
-use std::future::Future;
-use std::pin::{Pin, pin};
-use tokio::time::Instant;
-use words::Chunker;
+use node::api::RequestError;
+use node::state_machine::{Document, Origin, Retention};
+use std::pin::pin;
+use tokio::time::sleep;
+use uploads::{Session, TextUpload, Uploaded};
 
 /// What is known of a text besides its content. A reader knows some of it only at the end.
 #[derive(Default)]
@@ -23,28 +20,6 @@ pub(crate) struct About {
     pub origin: Option<Origin>,
     /// `None`: the text replaces nothing, and has no fields.
     pub details: Option<(Upload, Rights)>,
-}
-
-/// The text that stands for an upload.
-#[derive(Debug)]
-pub(crate) struct Placed {
-    pub document: Document,
-    pub fields: TextFields,
-    pub report: Report,
-}
-
-/// Why a text was not stored.
-#[derive(Debug)]
-pub(crate) enum Unplaced {
-    InDoubt(Doubt),
-    /// A person has deleted it from its project.
-    Withdrawn,
-}
-
-impl Placed {
-    pub fn is_unchanged(&self) -> bool {
-        matches!(self.report.upload, Some((_, Fate::Unchanged)))
-    }
 }
 
 impl NodeHandle {
@@ -58,7 +33,7 @@ impl NodeHandle {
         text: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<Document, E> {
         let placed = self.store_text(name, retention, id, text, About::default).await?;
-        Ok(placed.map_err(|_| unexpected_reply())?.document)
+        Ok(*placed.map_err(|_| unexpected_reply())?.document)
     }
 
     /// Like [`Self::store_document`], with its fields and its source. `about` is called before the stream begins, and after it ends.
@@ -69,157 +44,61 @@ impl NodeHandle {
         id: Option<DocumentId>,
         text: impl Stream<Item = Result<Bytes, E>>,
         about: impl Fn() -> About,
-    ) -> Result<Result<Placed, Unplaced>, E> {
-        let open = Request::OpenUpload { name, retention, document: id };
-        store(limits::UPLOAD_KEEP_INTERVAL, self, open, text, about).await
+    ) -> Result<Uploaded, E> {
+        let session = Session::open(self.clone(), name, retention, id).await?;
+        store(limits::UPLOAD_KEEP_INTERVAL, TextUpload::new(session), text, about).await
     }
 }
 
 async fn store<E: From<RequestError>>(
     keep_interval: Duration,
-    node: &NodeHandle,
-    open: Request,
+    mut upload: TextUpload<NodeHandle>,
     text: impl Stream<Item = Result<Bytes, E>>,
     about: impl Fn() -> About,
-) -> Result<Result<Placed, Unplaced>, E> {
-    let Reply::UploadOpened { upload } = node.request(open).await? else {
-        return Err(unexpected_reply().into());
-    };
-    let (window, sent_at) = (FuturesUnordered::new(), Instant::now());
-    let mut flight = InFlight { node, upload, position: 0, window, sent_at, finished: false };
-
+) -> Result<Uploaded, E> {
     // If the voters run out of space, it matters whose upload this is.
     let described = about().details;
-    flight.describe(described.clone()).await?;
+    if let Some((details, rights)) = described.clone() {
+        upload.session.describe(details, rights).await?;
+    }
 
-    let mut chunker = Chunker::new();
     let mut text = pin!(text);
+    let mut pause = pin!(sleep(keep_interval));
     loop {
-        let piece = tokio::select! {
-            // Poll the window first: a chunk is not sent until its future is polled.
+        tokio::select! {
+            // A chunk that has failed ends the upload without waiting for the client.
             biased;
-            Some(stored) = flight.window.next() => {
-                stored?;
-                continue;
-            }
-            piece = text.next() => piece,
+            Some(stored) = upload.session.next_confirmation() => stored?,
             // Some formats yield no text until the whole file has arrived.
-            () = tokio::time::sleep_until(flight.sent_at + keep_interval) => {
-                flight.keep(keep_interval).await?;
-                continue;
+            () = &mut pause => {
+                upload.session.keep_alive().await?;
+                pause.set(sleep(keep_interval));
             }
-        };
-        let Some(piece) = piece else { break };
-        chunker.push(&piece?);
-        while let Some(chunk) = chunker.next_chunk() {
-            flight.send(chunk).await?;
+            piece = text.next() => {
+                let Some(piece) = piece else { break };
+                let piece = piece?;
+                upload.push(&piece).await?;
+            }
         }
-        flight.keep(keep_interval).await?;
-    }
-    while let Some(chunk) = chunker.finish() {
-        flight.send(chunk).await?;
-    }
-    while let Some(stored) = flight.window.next().await {
-        stored?;
     }
 
+    // The first description holds until all chunks have found space.
+    upload.flush().await?;
+    upload.session.drain().await?;
     let About { origin, details } = about();
-    if details != described {
-        flight.describe(details).await?;
+    if details != described
+        && let Some((details, rights)) = details
+    {
+        upload.session.describe(details, rights).await?;
     }
-    let origin = origin.map(|origin| origin.counted_by(&chunker));
-    let finished = node.request(Request::FinishUpload { upload, origin }).await?;
-    flight.finished = !matches!(finished, Reply::InDoubt(_));
-    match finished {
-        Reply::Placed { document, fields, report } => {
-            Ok(Ok(Placed { document: *document, fields, report: *report }))
-        }
-        Reply::Document(document) => {
-            Ok(Ok(Placed { document: *document, fields: TextFields::new(), report: Report::default() }))
-        }
-        Reply::InDoubt(doubt) => Ok(Err(Unplaced::InDoubt(doubt))),
-        Reply::Edited(report) if report.is_withdrawn => Ok(Err(Unplaced::Withdrawn)),
-        _ => Err(unexpected_reply().into()),
-    }
-}
-
-type PendingChunk<'a> = Pin<Box<dyn Future<Output = ServiceResult<Reply>> + Send + 'a>>;
-
-/// The chunks in flight. A full window applies back-pressure to the client.
-struct InFlight<'a> {
-    node: &'a NodeHandle,
-    upload: UploadId,
-    position: u32,
-    window: FuturesUnordered<PendingChunk<'a>>,
-    /// When the node last heard of the upload.
-    sent_at: Instant,
-    finished: bool,
-}
-
-impl InFlight<'_> {
-    async fn describe(&mut self, details: Option<(Upload, Rights)>) -> ServiceResult<()> {
-        let Some((details, rights)) = details else { return Ok(()) };
-        let request = Request::DescribeUpload { upload: self.upload, details: Box::new(details), rights };
-        self.node.request(request).await.map(drop).map_err(given_up)
-    }
-
-    async fn send(&mut self, bytes: Bytes) -> ServiceResult<()> {
-        while self.window.len() >= limits::UPLOAD_WINDOW_CHUNKS {
-            self.window.next().await.transpose()?;
-        }
-        let mut turn = pin!(self.node.upload_bytes.acquire_many(bytes.len() as u32));
-        let permit = loop {
-            tokio::select! {
-                // This upload's own chunks may hold the permits.
-                biased;
-                Some(stored) = self.window.next() => drop(stored?),
-                permit = &mut turn => break permit,
-            }
-        };
-        let (upload, position, hash) = (self.upload, self.position, Hash::of(&bytes));
-        let (node, chunk) = (self.node, Request::UploadChunk { upload, position, hash, bytes });
-        self.window.push(Box::pin(async move {
-            let _permit = permit;
-            node.request(chunk).await.map_err(given_up)
-        }));
-        self.position += 1;
-        self.sent_at = Instant::now();
-        Ok(())
-    }
-
-    /// Sends a keep-alive. The node sees only whole chunks, and would otherwise take a slow upload for an abandoned one.
-    async fn keep(&mut self, interval: Duration) -> ServiceResult<()> {
-        if self.sent_at.elapsed() >= interval {
-            self.sent_at = Instant::now();
-            self.node.request(Request::KeepUpload { upload: self.upload }).await.map_err(given_up)?;
-        }
-        Ok(())
-    }
-}
-
-/// The node drops an upload that takes too long. A client that has the whole text can retry.
-fn given_up(error: RequestError) -> RequestError {
-    let code = if error.code == ErrorCode::NotFound { ErrorCode::Timeout } else { error.code };
-    RequestError { code, ..error }
-}
-
-/// Aborts an unfinished upload on drop, after an error or a client disconnect.
-impl Drop for InFlight<'_> {
-    fn drop(&mut self) {
-        if !self.finished {
-            self.window.clear();
-            let (node, upload) = (self.node.clone(), self.upload);
-            tokio::spawn(async move {
-                // If this fails, the node drops the upload after its idle timeout.
-                let _best_effort = node.request(Request::AbortUpload { upload }).await;
-            });
-        }
-    }
+    Ok(upload.finish(origin).await?)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use base::ids::UploadId;
+    use node::api::{ErrorCode, Reply, Request};
     use tokio::sync::{broadcast, mpsc};
 
     /// Longer than anything here takes on a busy machine.
@@ -239,8 +118,7 @@ mod tests {
         });
         let pieces = futures_util::stream::iter([Ok::<_, RequestError>(piece)]);
         let text = pieces.map(|piece| piece.map(Bytes::from)).chain(futures_util::stream::pending());
-        let open =
-            Request::OpenUpload { name: "text".to_owned(), retention: Retention::Keep, document: None };
+        let session = Session::open(node, "text".to_owned(), Retention::Keep, None).await.expect("opened");
         let until_heard = async {
             while let Some(request) = hears.recv().await {
                 if wanted(&request) {
@@ -249,7 +127,7 @@ mod tests {
             }
         };
         tokio::select! {
-            stored = store(keep_interval, &node, open, text, About::default) => panic!("{stored:?}"),
+            stored = store(keep_interval, TextUpload::new(session), text, About::default) => panic!("{stored:?}"),
             heard = tokio::time::timeout(TIMEOUT, until_heard) => heard.expect("the node hears of it"),
         }
     }

@@ -230,7 +230,7 @@ impl Room {
     /// Uploads a text of a room's download, with the fields that it had there.
     fn restore(&mut self, name: &str, words: &str, fields: &[(&str, &str)]) -> Report {
         let placement = Placement::File { file: Some(file_in_download(name, 0)), intent: Intent::Replace };
-        let container = Container::of(&format!("{name}.zip"), name);
+        let container = Container::Download;
         let upload = Upload { container, ..Upload::new(placement, Origin::Unknown.of(values(fields))) };
         let planned = self.plan(name, words, &upload).unwrap();
         self.commit(planned).unwrap()

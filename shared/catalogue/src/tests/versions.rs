@@ -191,15 +191,13 @@ fn a_correction_of_a_read_field_holds_until_another_value_is_read() {
 
 #[test]
 fn an_archive_can_return_to_its_earlier_content() {
-    for (file, name) in [("a.zip", "a.zip/a.txt"), ("a.txt.gz", "a.txt")] {
-        let mut room = Room::new();
-        let upload = Upload { container: Container::of(file, name), ..Upload::new(BY_NAME, Fields::new()) };
-        for words in ["one", "two", "one"] {
-            let planned = room.plan(name, words, &upload).unwrap();
-            room.commit(planned).unwrap();
-        }
-        assert_eq!(room.counted(), [format!("{name}: one")]);
+    let mut room = Room::new();
+    let upload = Upload { container: Container::Archive, ..Upload::new(BY_NAME, Fields::new()) };
+    for words in ["one", "two", "one"] {
+        let planned = room.plan("a.zip/a.txt", words, &upload).unwrap();
+        room.commit(planned).unwrap();
     }
+    assert_eq!(room.counted(), ["a.zip/a.txt: one"]);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::{StoredTable, Tables, malformed};
 use crate::cluster::{read_joined, unexpected_reply};
 use crate::{Catalogue, Cluster, ServiceResult, request_error};
-use base::ids::{DocumentId, Hash, UploadId};
+use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
 use catalogue::{Fields, Home, Placement, Report, Rights, TableVersion, Upload};
@@ -12,9 +12,9 @@ use node::state_machine::{JobState, Origin, Retention};
 use rows::{
     Columns, GROUP_BYTES, Group, GroupRecord, Retired, Table, TableRecord, Texts, TextsWriter, rows_of,
 };
-use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
+use uploads::Session;
 
 /// A version that loses this often to others is refused.
 pub(super) const ATTEMPTS_MAX: usize = 20;
@@ -25,13 +25,10 @@ const SMALL_GROUPS_MAX: usize = 8;
 /// An upload of blocks. If it is dropped before its commit, they are erased.
 pub(super) struct Writer<C: Cluster> {
     cluster: C,
-    upload: UploadId,
+    session: Session<C>,
     /// The id that the version's list of blocks gets.
     pub manifest: DocumentId,
     rights: Rights,
-    position: u32,
-    window: VecDeque<C::Sent>,
-    is_committed: bool,
 }
 
 /// The next version of a table.
@@ -60,29 +57,10 @@ struct Placed {
     columns: Range<u32>,
 }
 
-/// Ends an upload, and erases those of its blocks that no text has.
-pub async fn discard<C: Cluster>(cluster: C, upload: UploadId) {
-    let details = Box::new(Upload::new(Placement::Nowhere, Fields::new()));
-    let is_described =
-        cluster.send(Request::DescribeUpload { upload, details, rights: Rights::Own(None) }).await.is_ok();
-    if !is_described || cluster.send(Request::FinishUpload { upload, origin: None }).await.is_err() {
-        // The blocks are then collected with those of other failed uploads.
-        let _best_effort = cluster.send(Request::AbortUpload { upload }).await;
-    }
-}
-
 impl<C: Cluster> Drop for Writer<C> {
     fn drop(&mut self) {
-        if !self.is_committed {
-            self.cluster.abandon(self.upload);
-        }
+        self.session.discard();
     }
-}
-
-/// The node drops an upload that takes too long. A client that has the whole file can retry.
-fn given_up(error: RequestError) -> RequestError {
-    let code = if error.code == ErrorCode::NotFound { ErrorCode::Timeout } else { error.code };
-    RequestError { code, ..error }
 }
 
 pub(super) fn too_large() -> RequestError {
@@ -103,73 +81,33 @@ impl<C: Cluster> Writer<C> {
         bytes: Option<u64>,
     ) -> ServiceResult<Self> {
         let manifest = cluster.new_id();
-        let open = Request::OpenUpload { name: name.to_owned(), retention, document: Some(manifest) };
-        let Reply::UploadOpened { upload } = cluster.send(open).await? else {
-            return Err(unexpected_reply());
-        };
-        let writer = Writer {
-            cluster: cluster.clone(),
-            upload,
-            manifest,
-            rights,
-            position: 0,
-            window: VecDeque::new(),
-            is_committed: false,
-        };
+        let session = Session::open(cluster.clone(), name.to_owned(), retention, Some(manifest)).await?;
+        let writer = Writer { cluster: cluster.clone(), session, manifest, rights };
 
         // If the voters run out of space, it matters whose upload this is.
         if retention == Retention::Keep {
             let mut details = Upload::new(Placement::Nowhere, Fields::new());
             details.bytes = bytes;
-            writer.describe(details).await?;
+            writer.session.describe(details, rights).await?;
         }
         Ok(writer)
     }
 
-    fn describe(&self, details: Upload) -> impl Future<Output = ServiceResult<Reply>> + use<C> {
-        let sent = self.cluster.send(Request::DescribeUpload {
-            upload: self.upload,
-            details: Box::new(details),
-            rights: self.rights,
-        });
-        async { sent.await.map_err(given_up) }
-    }
-
     pub fn keep_alive(&self) -> impl Future<Output = ServiceResult<()>> + use<C> {
-        let sent = self.cluster.send(Request::KeepUpload { upload: self.upload });
-        async { sent.await.map(drop).map_err(given_up) }
+        self.session.keep_alive()
     }
 
     /// Returns the positions of its blocks.
     pub async fn put(&mut self, content: Vec<u8>) -> ServiceResult<Range<u32>> {
-        let first = self.position;
+        let first = self.session.chunks();
         let mut rest = Bytes::from(content);
         while !rest.is_empty() {
-            if self.position as usize == limits::DOCUMENT_CHUNKS_MAX {
+            if self.session.chunks() as usize == limits::DOCUMENT_CHUNKS_MAX {
                 return Err(too_large());
             }
-            self.drain_to(limits::UPLOAD_WINDOW_CHUNKS - 1).await?;
-
-            let bytes = rest.split_to(rest.len().min(limits::CHUNK_BYTES));
-            let chunk = Request::UploadChunk {
-                upload: self.upload,
-                position: self.position,
-                hash: Hash::of(&bytes),
-                bytes,
-            };
-            self.window.push_back(self.cluster.send(chunk));
-            self.position += 1;
+            self.session.put(rest.split_to(rest.len().min(limits::CHUNK_BYTES))).await?;
         }
-        Ok(first..self.position)
-    }
-
-    async fn drain_to(&mut self, chunks: usize) -> ServiceResult<()> {
-        while self.window.len() > chunks
-            && let Some(sent) = self.window.pop_front()
-        {
-            sent.await.map_err(given_up)?;
-        }
-        Ok(())
+        Ok(first..self.session.chunks())
     }
 
     /// Returns `None` if the version has to be planned again.
@@ -186,17 +124,15 @@ impl<C: Cluster> Writer<C> {
         let former_rows = std::mem::take(&mut draft.former_rows);
         let placement = Placement::Table(Box::new(version_of(tables, draft, &groups)?));
         let details = Upload { copied_rows, former_rows, ..Upload::new(placement, fields) };
-        self.drain_to(0).await?;
-        self.describe(details.clone()).await?;
+        self.session.drain().await?;
+        self.session.describe(details.clone(), self.rights).await?;
 
-        let outcome = self.cluster.send(Request::FinishUpload { upload: self.upload, origin }).await;
-        self.is_committed = outcome.is_ok();
-        match outcome {
+        match self.session.finish(origin).await {
             Ok(Reply::Placed { report, .. } | Reply::Edited(report)) => Ok(Some(*report)),
             Ok(_) => Err(unexpected_reply()),
             Err(error) if error.code == ErrorCode::Conflict => {
                 // A finished upload takes no further blocks until it is described again.
-                self.describe(details).await?;
+                self.session.describe(details, self.rights).await?;
                 self.wait_for_others(tables, id, error).await.map(|()| None)
             }
             Err(error) => Err(error),
@@ -205,9 +141,10 @@ impl<C: Cluster> Writer<C> {
 
     /// Whether its commit was applied although the reply said otherwise, as after a change of leader.
     pub fn has_won(&mut self, catalogue: &Catalogue) -> bool {
-        self.is_committed |=
-            catalogue.tables.stored.iter().any(|table| table.listed.stored.manifest == self.manifest);
-        self.is_committed
+        if catalogue.tables.stored.iter().any(|table| table.listed.stored.manifest == self.manifest) {
+            self.session.set_committed();
+        }
+        self.session.has_ended()
     }
 
     /// Waits for the jobs that count the table. Fails if neither they, another version nor a new table explain the conflict.

@@ -1,6 +1,6 @@
 //! The warnings that apply whichever reader has produced a text: that it has undecodable bytes, no words, or no speakers although it should.
 
-use crate::input::{Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
+use crate::input::{Container, Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use std::io;
 
 pub fn has_words(text: &[u8]) -> bool {
@@ -24,11 +24,11 @@ impl<'a> Checks<'a> {
 }
 
 impl TextSink for Checks<'_> {
-    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
+    fn begin(&mut self, name: &str, kind: Kind, container: Container) -> io::Result<()> {
         self.has_words = false;
         // Subtitles are speech in any case.
         self.lacks_speakers = self.needs_speakers && kind != Kind::Subtitles;
-        self.texts.begin(name, kind)
+        self.texts.begin(name, kind, container)
     }
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {

@@ -311,7 +311,7 @@ pub fn unchanged(
     let is_book = separator.is_none() && mentions_gutenberg(head);
     let (to, unused) = output.into_destination();
     let mut texts = WithoutLicence::new(to.texts, if is_book { &[Kind::Plain] } else { &[] });
-    texts.begin(to.name, to.kind)?;
+    texts.begin(to.name, to.kind, to.container)?;
     while let Some(piece) = text.next()? {
         match &mut separator {
             Some(separator) => texts.text(&separator.convert(piece))?,

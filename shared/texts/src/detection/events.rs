@@ -1,7 +1,7 @@
 //! Ways to read a file without implementing [`TextSink`]. They also turn a parser's panic into a refusal of that file.
 
 use crate::detection::extraction::{Extraction, Options};
-use crate::input::{Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
+use crate::input::{Container, Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use bytes::Bytes;
 use std::io::{self, Read};
 use std::panic::AssertUnwindSafe;
@@ -59,6 +59,8 @@ pub enum ReadEvent {
         name: String,
         /// Its format.
         kind: Kind,
+        /// What it is inside of.
+        container: Container,
     },
     /// See [`TextSink::text`].
     Text(Bytes),
@@ -118,8 +120,8 @@ impl Events<'_> {
 }
 
 impl TextSink for Events<'_> {
-    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
-        self.send(ReadEvent::Begin { name: name.to_owned(), kind })
+    fn begin(&mut self, name: &str, kind: Kind, container: Container) -> io::Result<()> {
+        self.send(ReadEvent::Begin { name: name.to_owned(), kind, container })
     }
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {

@@ -1,6 +1,6 @@
 //! Holds back the end of each text until the next one begins, so that the last text can get notes about the whole file.
 
-use crate::input::{Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
+use crate::input::{Container, Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use std::io;
 
 pub struct LateNotes<'a> {
@@ -27,9 +27,9 @@ impl<'a> LateNotes<'a> {
 }
 
 impl TextSink for LateNotes<'_> {
-    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
+    fn begin(&mut self, name: &str, kind: Kind, container: Container) -> io::Result<()> {
         self.finish(None)?;
-        self.texts.begin(name, kind)
+        self.texts.begin(name, kind, container)
     }
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {

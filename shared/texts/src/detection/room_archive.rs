@@ -13,7 +13,7 @@ pub(crate) use stream::is_beginning;
 pub use table::{TableEntry, TableWriter};
 pub use writing::{Contents, name_files, write};
 
-use crate::input::{DownloadedText, HandIn, Kind, Labels, Metadata, Refusal};
+use crate::input::{Container, DownloadedText, HandIn, Kind, Labels, Metadata, Refusal};
 use crate::readers::package::Package;
 use crate::records::Reader;
 use base::limits;
@@ -121,7 +121,7 @@ impl Reader<'_> {
         }
 
         let mut text = BufReader::new(file);
-        self.texts.begin(&entry.name, Kind::Plain)?;
+        self.texts.begin(&entry.name, Kind::Plain, Container::Download)?;
         while let piece @ [_, ..] = text.fill_buf()? {
             let bytes = piece.len();
             self.texts.text(piece)?;

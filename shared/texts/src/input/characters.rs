@@ -1,6 +1,13 @@
-//! Character references, which other markup shares with HTML.
+//! Character references, which other markup shares with HTML, and the normal form of fields.
 
 use html5ever::data::NAMED_ENTITIES;
+use unicode_normalization::UnicodeNormalization as _;
+
+/// A field's name or value as it is stored and compared: trimmed, and in NFC.
+pub fn normalised(text: &str) -> String {
+    let text = text.trim();
+    if text.is_ascii() { text.to_owned() } else { text.nfc().collect() }
+}
 
 /// Resolves a character reference such as `eacute;` or `#39;`.
 pub fn resolve_entity(name: &str) -> Option<char> {

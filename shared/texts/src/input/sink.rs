@@ -12,7 +12,7 @@ use std::io;
 /// Returning an error stops the extraction.
 pub trait TextSink {
     /// Starts a text. `name` is the file's name, `archive/entry` for a file in an archive, or the name of a table row.
-    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()>;
+    fn begin(&mut self, name: &str, kind: Kind, container: Container) -> io::Result<()>;
     /// Appends to the current text. Plain UTF-8 files pass through unchanged, so a piece may end within a character or
     /// contain invalid bytes.
     fn text(&mut self, piece: &[u8]) -> io::Result<()>;
@@ -33,6 +33,17 @@ pub trait TextSink {
     /// Reports an archive entry that cannot be read. Discard its text if it has begun; extraction continues with the
     /// next entry.
     fn refused(&mut self, name: &str, why: Refusal) -> io::Result<()>;
+}
+
+/// How a text is related to the file that is being read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Container {
+    /// The text is the file itself, and has its name.
+    None,
+    /// The text is inside an archive, a compressed file, a mailbox or a table. Other texts of the file can have the same name.
+    Archive,
+    /// The text is inside a room's download, and has the name that it had in the room.
+    Download,
 }
 
 /// Some rows of a table.

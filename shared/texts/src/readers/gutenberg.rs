@@ -3,7 +3,7 @@
 //! Text outside these markers is held back. If it grows longer than a licence, it is some other text and is kept.
 
 use crate::input::bytes::{has_start, narrowed};
-use crate::input::{Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
+use crate::input::{Container, Kind, Metadata, Refusal, Remark, RowGroup, TextSink};
 use memchr::memmem::find;
 use std::io;
 
@@ -120,10 +120,10 @@ fn marker(text: &[u8]) -> Option<(bool, usize)> {
 }
 
 impl TextSink for WithoutLicence<'_> {
-    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
+    fn begin(&mut self, name: &str, kind: Kind, container: Container) -> io::Result<()> {
         self.book =
             self.kinds.contains(&kind).then(|| Book { has_lines: kind == Kind::Plain, ..Book::default() });
-        self.texts.begin(name, kind)
+        self.texts.begin(name, kind, container)
     }
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {

@@ -6,7 +6,7 @@ pub mod lines;
 mod mime;
 
 use crate::input::unpack::{LargeFilePermit, check_size};
-use crate::input::{Kind, Metadata, Refusal, Remark};
+use crate::input::{Container, Kind, Metadata, Refusal, Remark};
 use crate::records::Reader;
 use crate::records::writer::TextWriter;
 use base::limits;
@@ -32,10 +32,15 @@ impl Reader<'_> {
             let message = mailbox.next_message(&mut self.permit)?;
             let is_last = mailbox.next.is_empty();
             if is_last && number == 1 {
-                return self.message(name, strip_apple_framing(&message), &mut attachments, true);
+                return self.message(
+                    (name, self.container()),
+                    strip_apple_framing(&message),
+                    &mut attachments,
+                    true,
+                );
             }
             let name = format!("{name}, message {number}");
-            match self.message(&name, &message, &mut attachments, is_last) {
+            match self.message((&name, Container::Archive), &message, &mut attachments, is_last) {
                 Err(Refusal::Io(error)) => return Err(error.into()),
                 Err(refusal) => self.texts.refused(&name, refusal)?,
                 Ok(()) => {}
@@ -50,13 +55,13 @@ impl Reader<'_> {
     /// The last message carries the note about the `attachments` of all.
     fn message(
         &mut self,
-        name: &str,
+        (name, container): (&str, Container),
         message: &[u8],
         attachments: &mut usize,
         is_last: bool,
     ) -> Result<(), Refusal> {
         let content = Content::of(message)?;
-        self.texts.begin(name, Kind::Mail)?;
+        self.texts.begin(name, Kind::Mail, container)?;
         let mut out = TextWriter::new(self.texts);
         let encoding = content.write(self.request.encoding, &mut out)?;
         out.flush()?;

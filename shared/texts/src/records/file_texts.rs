@@ -2,7 +2,7 @@
 
 use crate::input::encoding::DetectedEncoding;
 use crate::input::unpack::{Budget, LargeFilePermit};
-use crate::input::{Kind, Metadata, Refusal, Remark, TextSink};
+use crate::input::{Container, Kind, Metadata, Refusal, Remark, TextSink};
 use crate::records::preview::{Annotations, Tables};
 use crate::records::writer::{self, TextWriter};
 use crate::records::{self, Findings, Genre, Groups, Name, OneText, Output, Reader, Records, Request, Rows};
@@ -17,6 +17,7 @@ type ReadRecords<'a> = Box<dyn FnOnce(&mut Records<'_>) -> Result<(), Refusal> +
 pub struct Destination<'a> {
     pub name: &'a str,
     pub kind: Kind,
+    pub container: Container,
     /// The file's encoding, as far as it has been read.
     pub encoding: &'a Cell<Option<DetectedEncoding>>,
     pub texts: &'a mut dyn TextSink,
@@ -150,6 +151,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
             Destination {
                 name: self.name,
                 kind: self.kind,
+                container: self.reader.container(),
                 encoding: self.encoding,
                 texts: self.reader.texts,
             },
@@ -175,8 +177,9 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         read: impl FnOnce(&mut TextWriter<'_>, &mut Option<LargeFilePermit>) -> Result<Vec<Remark>, Refusal>,
     ) -> Result<(), Refusal> {
         let unused = self.unused_options(has_sheets);
+        let container = self.reader.container();
         let Reader { texts, permit, request, .. } = self.reader;
-        texts.begin(self.name, self.kind)?;
+        texts.begin(self.name, self.kind, container)?;
         let mut out = TextWriter::new(*texts);
         let mut notes = read(&mut out, permit)?;
         out.flush()?;
@@ -244,6 +247,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         column: Option<&Name>,
         read: ReadRecords<'_>,
     ) -> Result<Option<Vec<Remark>>, Refusal> {
+        let container = self.reader.container();
         let Reader { request, texts, permit, .. } = &mut *self.reader;
         let (Request { sheet, by_row, preview, workers, .. }, encoding, others) =
             (*request, self.encoding, &mut self.others);
@@ -260,7 +264,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
             findings.notes.extend(request.unused_encoding(encoding).filter(|_| preview.is_none()));
             Ok::<_, Refusal>(findings)
         };
-        let to = Destination { name: self.name, kind: self.kind, encoding, texts: *texts };
+        let to = Destination { name: self.name, kind: self.kind, container, encoding, texts: *texts };
         if let Some((found, rows_max)) = preview {
             let mut tables = Tables::new(*rows_max);
             let Findings { notes, remarks, sheets, .. } = run(&mut tables)?;

@@ -62,7 +62,7 @@ impl<'a> Groups<'a> {
 
     fn pass_on(&mut self, rows: NewGroup) -> Result<(), Refusal> {
         if !std::mem::replace(&mut self.has_begun, true) {
-            self.to.texts.begin(self.to.name, self.to.kind)?;
+            self.to.texts.begin(self.to.name, self.to.kind, self.to.container)?;
         }
         Ok(self.to.texts.rows(RowGroup {
             rows,

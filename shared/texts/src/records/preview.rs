@@ -1,6 +1,6 @@
 //! What is understood of a file, to be seen before anything is counted.
 
-use crate::input::{Kind, Metadata, Refusal, Remark, TextSink};
+use crate::input::{Container, Kind, Metadata, Refusal, Remark, TextSink};
 use crate::records::field_type::{FieldType, TypeTally};
 use crate::records::{Output, Record, SOURCE, TARGET, field_value};
 use serde::{Deserialize, Serialize};
@@ -298,7 +298,7 @@ pub(crate) struct Previewer<'a> {
 }
 
 impl TextSink for Previewer<'_> {
-    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
+    fn begin(&mut self, name: &str, kind: Kind, _: Container) -> io::Result<()> {
         let text = &mut *self.found.borrow_mut();
         (text.name, text.kind) = (name.to_owned(), kind.to_string());
         self.start.clear();

@@ -6,7 +6,7 @@ use crate::input::encoding::DetectedEncoding;
 use crate::input::source::{ReadAt, Seekable};
 use crate::input::unpack::{Budget, LargeFilePermit, check_size, load_beginning};
 use crate::input::workers::Workers;
-use crate::input::{Refusal, Remark, Share, TextSink};
+use crate::input::{Container, Refusal, Remark, Share, TextSink};
 use encoding_rs::Encoding;
 use std::cell::{Cell, RefCell};
 use std::io::Read;
@@ -87,6 +87,11 @@ pub struct Reader<'a> {
 }
 
 impl Reader<'_> {
+    /// What the current file is inside of.
+    pub fn container(&self) -> Container {
+        if self.depth == 0 { Container::None } else { Container::Archive }
+    }
+
     /// Loads `file`, unless it is the input itself and that allows random access.
     pub fn seekable(&mut self, file: &mut dyn Read, bytes_max: u64) -> Result<Seekable, Refusal> {
         let Some(input) = self.request.file.clone().filter(|_| self.depth == 0) else {

@@ -10,7 +10,8 @@ use futures_util::StreamExt as _;
 use node::state_machine::Origin;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use texts::{HEAD_BYTES, Kind};
+use texts::{HEAD_BYTES, Kind, Metadata};
+use uploads::{Extracted, Part, origin_of};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, MessageEvent, Worker};
 
@@ -198,26 +199,12 @@ async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, Js
         at += valid_bytes as u64;
     }
 
-    let origin = Origin {
-        kind: Kind::Plain.to_string(),
-        encoding,
-        is_guess: false,
-        reader: texts::VERSION,
-        words_by_space: None,
-        characters: None,
-    };
+    let origin = Origin { encoding, ..origin_of(Kind::Plain, &Metadata::default()) };
     let text = TextOfFile {
-        name: name.clone(),
-        namesakes: 0,
-        origin,
-        notes: Vec::new(),
+        part: Part::whole(name.clone()),
+        read: Extracted::bare(origin),
         is_encoding_doubtful: false,
         foreign: Vec::new(),
-        fields: Default::default(),
-        table: None,
-        labels: None,
-        may_be_copy: false,
-        hand_in: None,
     };
     let without_mark = match content {
         Attachment::Bytes(bytes) => Attachment::Bytes(bytes.subarray(mark as u32, bytes.length())),

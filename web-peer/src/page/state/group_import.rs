@@ -310,7 +310,7 @@ impl GroupImport {
     /// The commit cannot be cancelled: it may have happened already.
     async fn finish(&mut self, file: usize, (mut text, _): ReadText) -> Result<Taken, Ended> {
         self.report(false);
-        let origin = text.origin;
+        let origin = text.read.origin;
         let guess =
             origin.encoding.clone().filter(|_| text.is_encoding_doubtful).map(|name| (name, text.foreign));
         let storing = self.storing.as_mut().ok_or_else(stopped)?;
@@ -320,12 +320,12 @@ impl GroupImport {
             _ => return Err(stopped()),
         };
 
-        text.notes.extend(notes);
-        self.controller.dispatch(Action::Noted(table, text.notes));
+        text.read.notes.extend(notes);
+        self.controller.dispatch(Action::Noted(table, text.read.notes));
         Ok(Taken::Stored(StoredText {
             document: table,
-            name: text.name,
-            namesakes: text.namesakes,
+            name: text.part.name,
+            namesakes: text.part.namesakes,
             file,
             guess,
             report: Box::default(),

@@ -52,7 +52,8 @@ pub async fn store_text(
     };
     let on_progress = move |progress: UploadProgress| on_stored.emit(progress.bytes_stored);
     let uploaded = client.upload(Attachment::Blob(text), options, on_progress).await;
-    uploaded.map_err(|error| describe(&error))?.document().ok_or_else(|| "the text was not stored".to_owned())
+    let placed = uploaded.map_err(|error| describe(&error))?.map_err(|_| "the text was not stored")?;
+    Ok(placed.document.id)
 }
 
 pub async fn submit(controller: &Controller, text: DocumentId) -> Result<JobId, String> {

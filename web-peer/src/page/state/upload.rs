@@ -13,10 +13,10 @@ use crate::page::browser::{address, person};
 use api::OtherVersions;
 use base::ids::DocumentId;
 use base::limits;
-use bridge::files::{Choice, RefusedFile};
-use bridge::{UploadOptions, UploadProgress, Uploaded};
-use catalogue::identity::{Doubt, Intent};
-use catalogue::{Container, Field, Origin, Placement, Report, Rights, Upload as Details};
+use bridge::files::{Choice, RefusedFile, TextOfFile};
+use bridge::{UploadOptions, UploadProgress};
+use catalogue::identity::{Doubt, InDoubt, Intent};
+use catalogue::{Container, Report, Rights, Upload as Details};
 use futures_util::future::{AbortHandle, Abortable};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use node::api::{Reply, Request, RequestError};
@@ -24,6 +24,7 @@ use node::authorship::{AUTHOR, author_in};
 use node::state_machine::{Retention, TextFields};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
+use uploads::{Extracted, Part, Placed, Placing, Target, Unplaced, unexpected_reply};
 use words::Mode;
 use yew::Callback;
 
@@ -90,12 +91,12 @@ impl Batch<'_> {
 
     fn has(&self, file: usize, found: &Found) -> bool {
         let Found::Text((text, _)) = found else { return self.only.is_none() };
-        if !self.files[file].wants(&text.name, text.namesakes) {
+        if !self.files[file].wants(&text.part.name, text.part.namesakes) {
             return false;
         }
 
         let Some(only) = &self.only else { return true };
-        let name = self.files[file].title.as_ref().unwrap_or(&text.name);
+        let name = self.files[file].title.as_ref().unwrap_or(&text.part.name);
         only.get(&file).is_some_and(|names| names.contains(name))
     }
 }
@@ -112,59 +113,50 @@ fn has_rows(file: &InputFile) -> bool {
     choice.is_some_and(|choice| choice.by_row)
 }
 
-/// What to say of each text that was `found` in one of the files. Given fields take the place of a text's own.
+/// What to say of each text that was `found` in one of the files.
 fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<Details>>> {
     let files = batch.files;
     let file = &files[at];
     let given = batch.fields.get(at);
+    let rights = if address::is_for_manager() { Rights::All } else { Rights::Own(None) };
+
     let mut names = BTreeMap::<&str, usize>::new();
     for text in found {
         if let Found::Text((text, _)) = text {
-            *names.entry(&text.name).or_default() += 1;
+            *names.entry(&text.part.name).or_default() += 1;
         }
     }
     let has_namesake = files.iter().filter(|other| other.name == file.name).count() > 1;
 
     let details = |found_text: &Found| {
-        let Found::Text((text, content)) = found_text else { return None };
-        let predecessor = file.predecessor(&text.name, text.namesakes);
-        let mut fields = given
-            .map_or_else(|| Origin::Unknown.of(text.fields.clone()), |given| Origin::Typed.of(given.clone()));
+        let Found::Text((TextOfFile { part, read, .. }, content)) = found_text else { return None };
+        let predecessor = file.predecessor(&part.name, part.namesakes);
+
         // Someone who adds many texts at once has usually collected them.
-        if let (1, 1, Some(value)) = (files.len(), found.len(), person::name())
+        let mut fields = given.cloned().unwrap_or_default();
+        let is_hand_in = read.downloaded.as_ref().is_some_and(|known| known.hand_in.is_some());
+        if let (1, 1, Some(author)) = (files.len(), found.len(), person::name())
             && may_be_own(file)
             && given.is_none()
-            && text.hand_in.is_none()
+            && !is_hand_in
             && predecessor.is_none()
-            && author_in(&text.fields).is_none()
+            && author_in(&read.fields).is_none()
         {
-            fields.insert(AUTHOR.to_owned(), Field { value, origin: Origin::Typed });
+            fields.insert(AUTHOR.to_owned(), author);
         }
 
-        // Texts that arrive together are no versions of each other.
-        let container = Container::of(&file.name, &text.name);
-        let is_one_of_downloads = container == Container::Download && files.len() > 1;
-        let may_collide = has_namesake || names[text.name.as_str()] > 1 || is_one_of_downloads;
-        let placement = match predecessor {
-            Some(text) => Placement::File { file: None, intent: Intent::ReplaceThis(text) },
-            None if may_collide => Placement::ALONE,
-            None => Placement::File { file: None, intent: batch.intent },
+        // The page stores several texts at once, so even the first of two namesakes could find the other one stored.
+        let is_one_of_downloads = part.container == Container::Download && files.len() > 1;
+        let may_collide = has_namesake || names[part.name.as_str()] > 1 || is_one_of_downloads;
+        let intent = match predecessor {
+            Some(text) => Intent::ReplaceThis(text),
+            None if may_collide => Intent::Add(InDoubt::KeepBoth),
+            None => batch.intent,
         };
-        let labels = text.labels.clone().map(Into::into);
-        let mut details = Details {
-            container,
-            bytes: Some(content.size()),
-            labels,
-            table: text.table.clone(),
-            ..Details::new(placement, fields)
-        };
-        if container == Container::Download {
-            details.restore_source(&text.name, text.namesakes, text.may_be_copy);
-        }
-        if let Some(hand_in) = text.hand_in.clone().filter(|_| address::is_for_manager()) {
-            details.restore_hand_in(hand_in, Rights::All);
-        }
-        Some(Box::new(details))
+
+        let placing = Placing { rights, target: Target::File { file: None, intent }, fields };
+        let part = Part { bytes: Some(content.size()), ..part.clone() };
+        Some(Box::new(placing.upload(&part, Some(read))))
     };
     found.iter().map(details).collect()
 }
@@ -273,7 +265,7 @@ impl Controller {
             match text {
                 Found::Text(mut text) => {
                     if let Some(title) = files[file].title.as_ref() {
-                        text.0.name.clone_from(title);
+                        text.0.part.name.clone_from(title);
                     }
                     self.store(client, file, text, details).await
                 }
@@ -353,7 +345,7 @@ impl Controller {
         let progress = Some(UploadProgress { bytes: text.1.size(), bytes_stored: 0 });
         self.dispatch(Action::UploadStarted(Upload {
             key,
-            name: text.0.name.clone(),
+            name: text.0.part.name.clone(),
             progress,
             cancel_reading: None,
         }));
@@ -369,26 +361,29 @@ impl Controller {
         &self,
         client: &Client,
         file: usize,
-        (mut text, content): ReadText,
+        (text, content): ReadText,
         details: Option<Box<Details>>,
         on_progress: Box<dyn Fn(UploadProgress)>,
     ) -> Result<Taken, RequestError> {
-        let origin = text.origin;
+        let Part { name, namesakes, .. } = text.part;
+        let Extracted { origin, mut notes, .. } = text.read;
         let guess =
             origin.encoding.clone().filter(|_| text.is_encoding_doubtful).map(|name| (name, text.foreign));
-        let name = text.name;
+
         let options =
             UploadOptions { name: name.clone(), retention: Retention::Keep, origin: Some(origin), details };
-        let (document, report) = match client.upload(content, options, on_progress).await? {
-            Uploaded::Stored { document, report } => (document, report),
-            Uploaded::InDoubt(doubt) => return Ok(Taken::InDoubt { doubt, file }),
+        let Placed { document, report, .. } = match client.upload(content, options, on_progress).await? {
+            Ok(placed) => placed,
+            Err(Unplaced::InDoubt(doubt)) => return Ok(Taken::InDoubt { doubt, file }),
+            // The page uploads no files of a project.
+            Err(Unplaced::Withdrawn) => return Err(unexpected_reply()),
         };
 
-        text.notes.extend(api::notes_on_fields(&report.guessed_fields, &report.fields_left_behind));
-        if !text.notes.is_empty() {
-            self.dispatch(Action::Noted(document, text.notes));
+        notes.extend(api::notes_on_fields(&report.guessed_fields, &report.fields_left_behind));
+        if !notes.is_empty() {
+            self.dispatch(Action::Noted(document.id, notes));
         }
-        Ok(Taken::Stored(StoredText { document, name, namesakes: text.namesakes, file, guess, report }))
+        Ok(Taken::Stored(StoredText { document: document.id, name, namesakes, file, guess, report }))
     }
 
     /// Counts what was `taken` of the files, and asks about doubtful encodings. `earlier` is the arrival of which they were read again.

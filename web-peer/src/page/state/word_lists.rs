@@ -36,5 +36,5 @@ pub async fn store(controller: &Controller, mut file: InputFile) -> Result<Strin
     };
     let client = controller.client().ok_or("this link is view-only")?;
     let uploaded = client.upload(content, options, |_| {}).await.map_err(|error| describe(&error))?;
-    Ok(uploaded.document().ok_or("the list was not stored")?.to_string())
+    Ok(uploaded.map_err(|_| "the list was not stored")?.document.id.to_string())
 }

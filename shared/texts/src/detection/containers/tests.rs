@@ -1,7 +1,8 @@
 //! Tests of compression methods, entry names and unsupported formats.
 
-use crate::Options;
 use crate::testing::{Collected, collect, compound_of, zip_of};
+use crate::{Container, Options};
+use std::io::Write as _;
 
 const TEXT: &str = "warm bread";
 
@@ -41,6 +42,26 @@ fn tar_names_may_be_in_a_legacy_encoding() {
     archive.append(&header, TEXT.as_bytes()).unwrap();
     let texts = collect("a.tar", &archive.into_inner().unwrap(), Options::default()).unwrap();
     assert_eq!(texts.texts[0].0, "a.tar/café.txt");
+}
+
+#[test]
+fn a_text_says_whether_it_is_inside_its_file() {
+    let gzip = |content: &[u8]| {
+        let mut file = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        file.write_all(content).unwrap();
+        file.finish().unwrap()
+    };
+    let zip = zip_of(&[("a.txt", "words")]);
+
+    for (name, file, expected) in [
+        ("a.txt", b"words".to_vec(), ("a.txt", Container::None)),
+        ("a.txt.gz", gzip(b"words"), ("a.txt", Container::Archive)),
+        ("all.zip.gz", gzip(&zip), ("all.zip/a.txt", Container::Archive)),
+        ("all.zip", zip, ("all.zip/a.txt", Container::Archive)),
+    ] {
+        let read = collect(name, &file, Options::default()).unwrap();
+        assert_eq!((read.texts[0].0.as_str(), read.containers[0]), expected, "{name}");
+    }
 }
 
 #[test]

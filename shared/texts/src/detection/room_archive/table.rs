@@ -3,7 +3,7 @@
 //! Its columns are a row's number, its own name, its fields, its text, and the names of its typed fields, one in each line.
 
 use super::{Entry, KIND};
-use crate::input::{Kind, Metadata, Refusal, RowGroup};
+use crate::input::{Container, Kind, Metadata, Refusal, RowGroup};
 use crate::records::Reader;
 use base::formulas::{escape_reversibly, unescape};
 use base::ids::DocumentId;
@@ -236,7 +236,7 @@ impl Reader<'_> {
         } else {
             table.read(file, |line| {
                 let name = line.name.clone().unwrap_or_else(|| rows::numbered_name(&entry.name, line.number));
-                self.texts.begin(&name, Kind::Plain)?;
+                self.texts.begin(&name, Kind::Plain, Container::Download)?;
                 self.texts.text(&line.text)?;
                 let fields = table.fields_of(line, &entry.fields);
                 Ok(self.texts.end(Metadata { fields, ..Metadata::default() })?)
@@ -262,7 +262,7 @@ impl Reader<'_> {
         let mut pass_on = |group: Option<NewGroup>| {
             let Some(rows) = group else { return Ok(()) };
             if !std::mem::replace(&mut has_begun, true) {
-                self.texts.begin(&entry.name, Kind::Plain)?;
+                self.texts.begin(&entry.name, Kind::Plain, Container::Download)?;
             }
             let text_columns = table.text_columns.clone();
             self.texts.rows(RowGroup { rows, text_columns, downloaded: Some(downloaded.clone()) })

@@ -73,6 +73,13 @@ fn both_readers_restore_the_intact_texts_and_name_the_other() {
 }
 
 #[test]
+fn a_text_is_known_to_come_from_a_download_whatever_that_is_called() {
+    let file = archive(b"words");
+    let name = collect("room.zip", &file, Options::default()).unwrap().texts.remove(0).0;
+    assert_eq!(collect(&name, &file, Options::default()).unwrap().containers[0], Container::Download);
+}
+
+#[test]
 fn both_readers_give_the_rows_of_a_table_their_names_and_fields() {
     let file =
         with_table("\u{FEFF}row,name,town,text,typed fields\r\n2,,Oslo,'=1,\r\n5,P5,,\"a\nb\",town\r\n");
