@@ -23,8 +23,17 @@ pub struct TableSummary {
 pub struct TableShare {
     /// The table's id.
     pub id: DocumentId,
-    /// Its file, sheet and column.
+    /// Names its file, sheet and column in one sentence, which is its value in conditions.
     pub label: String,
+    /// The name of its file.
+    #[serde(default)]
+    pub file: String,
+    /// The sheet, if one was chosen.
+    pub sheet: Option<String>,
+    /// The column that was chosen for its texts: a header in lower case, or a number.
+    pub column: Option<String>,
+    /// Its number among the tables of an archive. The first has none.
+    pub number: Option<usize>,
     /// The headers of the columns that have become its texts.
     #[serde(default)]
     pub text_columns: Vec<String>,

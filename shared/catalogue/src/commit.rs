@@ -10,6 +10,7 @@ use base::ids::{DocumentId, Hash};
 use base::time::Time;
 use bytes::Bytes;
 use rows::CopiedRows;
+use rows::labels::Label;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -94,7 +95,7 @@ pub enum Step {
     /// The text was read from the table with this label.
     FromTable {
         text: DocumentId,
-        label: String,
+        label: Label,
         is_uncompared: bool,
     },
     /// Says which rows of a table are copies, in place of what was known.

@@ -7,6 +7,7 @@ use crate::{Fields, ROUNDS_MAX, TableVersion, Text};
 use base::ids::{DocumentId, Hash, NodeId};
 use bytes::Bytes;
 use rows::CopiedRows;
+use rows::labels::Label;
 use serde::{Deserialize, Serialize};
 
 /// Which texts a client may change.
@@ -44,7 +45,7 @@ pub struct Upload {
     /// See [`Entry::labels`](crate::Entry::labels).
     pub labels: Option<Bytes>,
     /// The label of the table from which it was read.
-    pub table: Option<String>,
+    pub table: Option<Box<Label>>,
     /// If it is a table: all its rows that are copies.
     pub copied_rows: Vec<CopiedRows>,
     /// If it is a table: the texts that go to the trash, because they were its rows.

@@ -4,6 +4,7 @@ use crate::records::{Place, SourceId};
 use crate::{Catalogue, TextsMut};
 use base::ids::DocumentId;
 use rows::CopiedRows;
+use rows::labels::Label;
 use serde::{Deserialize, Serialize};
 
 /// Most texts have none of this, and no record.
@@ -24,8 +25,7 @@ pub struct CopySet(pub u64);
 /// The table from which a text was read. The text is a whole column, or a row that an earlier release has stored on its own.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TableOrigin {
-    /// See [`rows::labels`].
-    pub label: String,
+    pub label: Label,
     /// Whether the import of that table was interrupted.
     pub is_incomplete: bool,
     /// The row of a stored table of which the text is a copy.
@@ -68,7 +68,7 @@ impl Catalogue {
         (identity != Identity::default()).then_some(identity)
     }
 
-    pub(crate) fn label_of(&self, text: DocumentId) -> Option<&str> {
+    pub(crate) fn label_of(&self, text: DocumentId) -> Option<&Label> {
         Some(&self.relations.get(&text)?.table.as_ref()?.label)
     }
 
@@ -102,9 +102,9 @@ impl Catalogue {
 }
 
 /// Whether two texts are both from one table, or both from none.
-pub(crate) fn have_same_table(one: Option<&str>, other: Option<&str>) -> bool {
+pub(crate) fn have_same_table(one: Option<&Label>, other: Option<&Label>) -> bool {
     match (one, other) {
-        (Some(one), Some(other)) => rows::labels::may_be_one_table(one, other),
+        (Some(one), Some(other)) => one.may_be_one_table(other),
         _ => one == other,
     }
 }

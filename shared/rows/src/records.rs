@@ -1,5 +1,6 @@
 //! What the replicated state has of a table. The order of fields is part of the snapshot format.
 
+use crate::labels::Label;
 use base::ids::DocumentId;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
@@ -14,8 +15,7 @@ pub type Values = BTreeMap<String, String>;
 pub struct DownloadedTable {
     /// The table's id in the room that was downloaded.
     pub id: DocumentId,
-    /// See [`TableRecord::label`].
-    pub label: String,
+    pub label: Label,
     /// The fields that all its rows have.
     pub fields: Values,
 }
@@ -25,8 +25,7 @@ const PREFIX_BYTES: usize = 6;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TableRecord {
-    /// See [`labels`](crate::labels).
-    pub label: String,
+    pub label: Label,
     /// The headers of the columns that have become its texts.
     pub text_columns: Vec<String>,
     /// By their serials.

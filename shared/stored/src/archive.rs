@@ -102,13 +102,8 @@ fn table_entry(tables: &Tables, counted: &[bool], number: usize) -> Option<Entry
     columns.append(&mut typed);
 
     let text_columns = stored.listed.stored.record.text_columns.clone();
-    let entry = TableEntry {
-        id: table.id,
-        label: stored.label().to_owned(),
-        text_columns,
-        columns,
-        rows: rows.len(),
-    };
+    let entry =
+        TableEntry { id: table.id, label: stored.label().clone(), text_columns, columns, rows: rows.len() };
     let entry = Entry {
         name: table.name.clone(),
         fields: table.fields.clone(),

@@ -11,6 +11,7 @@ use questions::fields::{Scale, is_same_field, number_of, value_of};
 use questions::report::thousands;
 use questions::row_groups::{Item, RowList, Slot};
 use rows::Column;
+use rows::labels::Label;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use texts::TypeTally;
@@ -80,9 +81,19 @@ impl Catalogue {
         let mut shares = Vec::new();
         for (stored, source) in self.tables.stored.iter().zip(self.tables.rows.tables()) {
             let columns = source.table.names_in_use(|group| &group.cells);
-            let label = stored.label().to_owned();
-            let text_columns = source.text_columns.clone();
-            shares.push(TableShare { id: stored.text.id, label, text_columns, columns, rows: 0, bytes: 0 });
+            let Label { file, sheet, column, number } = stored.label().clone();
+            shares.push(TableShare {
+                id: stored.text.id,
+                label: stored.label().to_string(),
+                file,
+                sheet,
+                column,
+                number,
+                text_columns: source.text_columns.clone(),
+                columns,
+                rows: 0,
+                bytes: 0,
+            });
         }
 
         let list = &self.tables.rows;

@@ -13,7 +13,6 @@ use node::identities::Identities;
 use node::state_machine::{BlockRef, Document, Job, JobKind, Origin};
 use questions::Readings;
 use questions::fields::is_same_field;
-use rows::labels::column_of;
 use search::collation::name_key;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -77,7 +76,8 @@ impl Catalogue {
     /// `None` if there is nothing to hide.
     fn without_text_columns(&self) -> Option<Catalogue> {
         let origins = self.identities.0.values().filter_map(|identity| identity.table.as_ref());
-        let mut headers: BTreeSet<&str> = origins.filter_map(|origin| column_of(&origin.label)).collect();
+        let mut headers: BTreeSet<&str> =
+            origins.filter_map(|origin| origin.label.column.as_deref()).collect();
         headers.extend(
             self.tables.rows.tables().iter().flat_map(|table| &table.text_columns).map(String::as_str),
         );

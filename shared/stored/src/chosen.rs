@@ -12,6 +12,7 @@ use questions::fields::normalised;
 use questions::report::counted;
 use questions::row_groups::{Slot, Standing};
 use questions::selection::{Condition, RoomFields, Selection, nothing_selected};
+use rows::labels::Label;
 use search::collation::name_key;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -256,8 +257,8 @@ fn keep_each_once(
     copies += list.drop_copies(rows, &is_named);
 
     let origins = texts.iter().filter_map(|text| identities.table(text.id));
-    let incomplete: BTreeSet<&String> =
-        origins.filter(|origin| origin.is_incomplete).map(|origin| &origin.label).collect();
+    let incomplete: BTreeSet<String> =
+        origins.filter(|origin| origin.is_incomplete).map(|origin| origin.label.to_string()).collect();
     let warning =
         |label| format!("rows may be missing from {label}: its import was interrupted. Add the file again");
     let mut warnings: Vec<String> = incomplete.into_iter().map(warning).collect();
@@ -402,7 +403,7 @@ fn matching<'a>(
 ) -> ServiceResult<Vec<&'a Document>> {
     let nothing = TextFields::new();
     let tables = &catalogue.tables;
-    let as_field = |label: &str| TextFields::from([(TABLE_CONDITION.to_owned(), label.to_owned())]);
+    let as_field = |label: &Label| TextFields::from([(TABLE_CONDITION.to_owned(), label.to_string())]);
     let labels: Vec<TextFields> = tables.stored.iter().map(|table| as_field(table.label())).collect();
     let mut labels_of_texts = AllFields::new();
     for (id, identity) in &catalogue.identities.0 {

@@ -26,6 +26,7 @@ use catalogue::migrate::Comparison;
 use node::api::{ErrorCode, ListedTable, RequestError};
 use node::state_machine::{BlockRef, Document};
 use questions::row_groups::{RowList, Rows, Slot, Standing};
+use rows::labels::Label;
 use rows::{Malformed, Retired, Texts};
 use std::sync::Arc;
 
@@ -60,7 +61,7 @@ pub struct StoredTable {
 }
 
 impl StoredTable {
-    pub fn label(&self) -> &str {
+    pub fn label(&self) -> &Label {
         &self.listed.stored.record.label
     }
 

@@ -46,7 +46,7 @@ pub fn document(document: &Document) -> DocumentView {
 pub fn described(text: &Document, fields: &AllFields, identities: &Identities) -> DocumentView {
     DocumentView {
         fields: fields.get(&text.id).cloned().unwrap_or_default(),
-        table: identities.table(text.id).map(|origin| origin.label.clone()),
+        table: identities.table(text.id).map(|origin| origin.label.to_string()),
         replaced_by: identities.replaced_by(text.id),
         ..document(text)
     }
@@ -58,7 +58,7 @@ impl Catalogue {
         let (table, row) = tables.rows.row(slot);
         DocumentView {
             fields: table.fields_of(row),
-            table: Some(tables.stored[tables.rows.table_of(slot)].label().to_owned()),
+            table: Some(tables.stored[tables.rows.table_of(slot)].label().to_string()),
             replaced_by: tables.successor(slot),
             ..document(&tables.document(slot))
         }
@@ -72,7 +72,7 @@ impl Catalogue {
             bytes: stored.listed.stored.record.bytes,
             chunks: stored.listed.blocks.len() as u64,
             fields: rows.tables()[table].table.fields.clone(),
-            table: Some(stored.label().to_owned()),
+            table: Some(stored.label().to_string()),
             rows: Some(standings.iter().filter(|standing| **standing == Standing::Current).count() as u64),
             ..document(&stored.text)
         }

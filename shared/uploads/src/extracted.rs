@@ -3,10 +3,11 @@
 use bytes::Bytes;
 use catalogue::{DownloadedHandIn, Pupil, RoundKey};
 use node::state_machine::{FIELDS_MAX, Origin, TextFields, check_fields};
+use rows::labels::Label;
 use serde::{Deserialize, Serialize};
 use texts::{DownloadedText, Evidence, HandIn, Kind, Metadata, Remark, normalised};
 
-/// What is known of a text at its end, besides its content.
+/// A reader's findings at the end of a text.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Extracted {
     pub origin: Origin,
@@ -26,7 +27,7 @@ pub struct Extracted {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Downloaded {
     pub hand_in: Option<DownloadedHandIn>,
-    pub table: Option<String>,
+    pub table: Option<Label>,
     pub may_be_copy: bool,
 }
 

@@ -7,7 +7,7 @@
 //! 4. A [`TextUpload`] cuts the text into chunks, and a [`Session`] sends them through a [`Cluster`] and commits them. A table uses a
 //!    `Session` directly, since it has its own blocks.
 //!
-//! Whatever needs a clock stays with the caller: keep-alives, and the pauses between retries.
+//! The caller has the clock, so it times the keep-alives and the retries.
 //!
 //! This crate is separate from `stored`, because a tab's node needs it in the page's first download.
 

@@ -3,12 +3,12 @@
 use base::ids::Hash;
 use catalogue::{Container, file_in_download};
 use node::state_machine::TextFields;
-use rows::labels::Labeller;
+use rows::labels::Label;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use texts::Extraction;
 
-/// What is known of a text or a table when its reader begins it.
+/// A text or a table of a file, as far as it is known when its reader begins it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Part {
     pub name: String,
@@ -16,7 +16,7 @@ pub struct Part {
     /// How many earlier texts of the file have its name.
     pub namesakes: usize,
     /// The label of its table, if it is a whole column.
-    pub table: Option<String>,
+    pub table: Option<Box<Label>>,
     /// The fields that the client reads from its name and its folders.
     pub path_fields: TextFields,
     /// About how large it is, if the client knows that.
@@ -54,7 +54,7 @@ impl Part {
 /// Numbers and labels the texts of one file.
 pub struct Parts {
     /// Set if a whole column is read as one text.
-    column: Option<Labeller>,
+    column: Option<Label>,
     /// How many texts have had each name.
     names: BTreeMap<String, usize>,
 }
@@ -62,7 +62,7 @@ pub struct Parts {
 impl Parts {
     pub fn of(file: &str, extraction: &Extraction) -> Parts {
         let column = extraction.options.column.as_ref().filter(|column| !column.by_row);
-        let column = column.map(|column| Labeller::new(file, extraction.sheet.as_deref(), &column.name));
+        let column = column.map(|column| Label::new(file, extraction.sheet.as_deref(), &column.name));
         Parts { column, names: BTreeMap::new() }
     }
 
@@ -78,7 +78,7 @@ impl Parts {
         let namesakes = *seen;
         *seen += 1;
 
-        let table = self.column.as_mut().map(|column| column.of(&name));
+        let table = self.column.as_ref().map(|column| Box::new(column.after(namesakes)));
         Part { container, namesakes, table, ..Part::whole(name) }
     }
 }

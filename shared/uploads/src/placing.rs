@@ -50,7 +50,7 @@ impl Placing {
         };
 
         if let Some(known) = read.and_then(|read| read.downloaded.as_deref()) {
-            upload.table.clone_from(&known.table);
+            upload.table = known.table.clone().map(Box::new);
             self.restore(&mut upload.placement, part, known);
         }
         upload
@@ -99,7 +99,7 @@ impl Placing {
     fn restore(&self, placement: &mut Placement, part: &Part, known: &Downloaded) {
         let Placement::File { file, intent } = placement else { return };
 
-        // Equal short texts are copies, unless each has a file of its own.
+        // Equal short texts are copies, unless they come from separate files.
         if known.may_be_copy {
             *file = None;
         } else if *intent == Intent::Add(InDoubt::KeepBoth) {

@@ -8,7 +8,7 @@ use node::state_machine::{Document, Origin, TextFields};
 use serde::{Deserialize, Serialize};
 use words::Chunker;
 
-/// What has become of a text whose upload met no error.
+/// The outcome of an upload that met no error.
 pub type Uploaded = Result<Placed, Unplaced>;
 
 /// The stored text that stands for an upload.
@@ -16,7 +16,7 @@ pub type Uploaded = Result<Placed, Unplaced>;
 pub struct Placed {
     pub document: Box<Document>,
     pub fields: TextFields,
-    /// What its commit has done.
+    /// The effects of its commit.
     pub report: Box<Report>,
 }
 

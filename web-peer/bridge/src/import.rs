@@ -5,6 +5,7 @@ use base::ids::DocumentId;
 use catalogue::identity::{Doubt, Intent};
 use node::state_machine::{Origin, TextFields};
 use rows::DownloadedTable;
+use rows::labels::Label;
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]
@@ -48,8 +49,7 @@ pub enum RowTask {
 #[derive(Serialize, Deserialize)]
 pub struct TableFile {
     pub name: String,
-    /// See [`rows::labels`].
-    pub label: String,
+    pub label: Label,
     /// The headers of the columns that become its texts.
     pub text_columns: Vec<String>,
     pub intent: Intent,

@@ -4,6 +4,7 @@ use base::ids::{DocumentId, Hash};
 use catalogue::identity::Intent;
 use catalogue::{Fields, Placement, Reading, Rights};
 use node::state_machine::{Origin, Retention};
+use rows::labels::Label;
 use rows::{Builder, Cell, Values};
 use std::sync::Arc;
 use stored::tables::{ColumnCache, Import, Imported, NewTable};
@@ -75,7 +76,7 @@ impl File {
             Reading { path: self.name().to_owned(), content: Hash::of(b""), options: Hash::of(b"") };
         NewTable {
             name: self.name().to_owned(),
-            label: format!("{}, column {TEXT_COLUMN}", self.name()),
+            label: Label::new(self.name(), None, TEXT_COLUMN),
             text_columns: vec![TEXT_COLUMN.to_owned()],
             retention: Retention::Keep,
             rights: Rights::All,

@@ -49,7 +49,7 @@ pub struct Rows {
     pub texts: Bytes,
     pub columns: Bytes,
     pub text_columns: Vec<String>,
-    pub downloaded: Option<DownloadedTable>,
+    pub downloaded: Option<Box<DownloadedTable>>,
 }
 
 /// Why a file was not read.
@@ -106,6 +106,7 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
         ReadEvent::Rows(group) => {
             let RowGroup { rows, text_columns, downloaded } = *group;
             let columns = rows.columns.encode().into();
+            let downloaded = downloaded.map(Box::new);
             receive(Event::Rows(Rows { texts: rows.texts.into(), columns, text_columns, downloaded }))
         }
         ReadEvent::Remark(remark) => {

@@ -10,7 +10,7 @@ use catalogue::{Origin, Placement};
 use local::NamePattern;
 use node::state_machine::TextFields;
 use questions::fields::is_same_field;
-use rows::labels::Labeller;
+use rows::labels::Label;
 use rows::{Column, Columns, NewGroup};
 use stored::tables::{FromDownload, Import, Imported, NewTable};
 use tokio::sync::mpsc;
@@ -19,8 +19,10 @@ use uploads::Part;
 
 /// Describes the tables of a file.
 pub(super) struct Groups {
-    /// Labels the tables of which a column is read by rows.
-    names: Option<Labeller>,
+    /// The label of the file's first table. It is set if a column is read by rows.
+    label: Option<Label>,
+    /// How many tables have been labelled so far.
+    labelled: usize,
     /// The tables that stand for those of the file so far.
     pub arrived: Vec<DocumentId>,
 }
@@ -28,8 +30,8 @@ pub(super) struct Groups {
 impl Groups {
     pub fn of(file: &str, extraction: &Extraction) -> Groups {
         let column = extraction.options.column.as_ref().filter(|column| column.by_row);
-        let names = column.map(|column| Labeller::new(file, extraction.sheet.as_deref(), &column.name));
-        Groups { names, arrived: Vec::new() }
+        let label = column.map(|column| Label::new(file, extraction.sheet.as_deref(), &column.name));
+        Groups { label, labelled: 0, arrived: Vec::new() }
     }
 
     pub fn table(
@@ -39,10 +41,13 @@ impl Groups {
         id: Option<DocumentId>,
         first: &Rows,
     ) -> ServiceResult<NewTable> {
-        let (label, own) = match (&first.downloaded, &mut self.names) {
+        let (label, own) = match (&first.downloaded, &self.label) {
             (Some(table), _) => (table.label.clone(), table.fields.clone()),
-            // To these labels, a name that recurs is the start of the next table.
-            (None, Some(names)) => (names.of(""), TextFields::new()),
+            (None, Some(label)) => {
+                let label = label.after(self.labelled);
+                self.labelled += 1;
+                (label, TextFields::new())
+            }
             (None, None) => return Err(unexpected_reply()),
         };
         let placing = &file.placing;

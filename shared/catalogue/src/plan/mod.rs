@@ -16,6 +16,7 @@ use crate::{
     Text, Texts, Upload,
 };
 use base::ids::DocumentId;
+use rows::labels::Label;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -39,7 +40,7 @@ struct Candidate<'a> {
     fields: Fields,
     is_stored: bool,
     /// The label of the table from which it was read.
-    table: Option<&'a str>,
+    table: Option<&'a Label>,
 }
 
 impl<'a> Planner<'a> {
@@ -95,7 +96,7 @@ impl<'a> Planner<'a> {
         {
             // An old download has each row as a text, also those of the room's own tables.
             let is_uncompared = container == Container::Download && self.catalogue.tables().next().is_some();
-            self.steps.push(Step::FromTable { text: stands, label: label.to_owned(), is_uncompared });
+            self.steps.push(Step::FromTable { text: stands, label: label.clone(), is_uncompared });
         }
 
         let fate = if stands == text.id { Fate::Added } else { Fate::Unchanged };

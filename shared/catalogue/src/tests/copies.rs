@@ -1,4 +1,5 @@
 use super::*;
+use rows::labels::Label;
 
 /// Has twenty words.
 const LONG: &str = "a b c d e f g h i j k l m n o p q r s t";
@@ -62,7 +63,7 @@ fn two_columns_of_one_file_are_neither_copies_nor_versions() {
     let texts = [("a", "yes"), ("b", "yes"), ("c", "no")].map(|(column, words)| {
         let placement =
             Placement::File { file: Some(Hash::of(b"t.csv")), intent: Intent::Follow(InDoubt::Ask) };
-        let table = Some(format!("t.csv, column {column}"));
+        let table = Some(Box::new(Label::new("t.csv", None, column)));
         let planned = room.plan("t.csv", words, &Upload { table, ..Upload::new(placement, Fields::new()) });
         room.commit(planned.unwrap()).unwrap().upload.unwrap().0
     });

@@ -14,7 +14,7 @@ use node::state_machine::migrate::FIRST_LABELLING_READER;
 use node::state_machine::{Document, Retention};
 use questions::fields::{is_same_field, value_of};
 use questions::row_groups::{RowList, SourceTable};
-use rows::labels::may_be_one_table;
+use rows::labels::Label;
 use rows::{Columns, Digest, Row, Table, Tally};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,6 +24,11 @@ pub(crate) struct SingleRows<'a> {
     catalogue: &'a Catalogue,
     /// With their earlier versions.
     texts: Vec<&'a Document>,
+}
+
+/// Whether a row's `own` label may mean the table with this `label` and `name`. Release 0.3.0 recorded only the file.
+fn may_mean(own: &Label, label: &Label, name: &str) -> bool {
+    own.may_be_one_table(label) || own.column.is_none() && are_alike(&own.file, name)
 }
 
 impl<'a> SingleRows<'a> {
@@ -42,11 +47,11 @@ impl<'a> SingleRows<'a> {
 
         let names: BTreeSet<&str> = groups.iter().flat_map(|group| group.names.values.iter()).collect();
         let is_row = |text: &&Document| match catalogue.identities.table(text.id) {
-            // A whole column has the name of its file, and release 0.3.0 recorded no column.
+            // A whole column has the name of its file.
             Some(origin) => {
                 origin.row.is_none()
                     && !are_alike(&text.name, &new.name)
-                    && (may_be_one_table(&origin.label, &new.label) || are_alike(&origin.label, &new.name))
+                    && may_mean(&origin.label, &new.label, &new.name)
             }
             // That release recorded nothing at all of a row that is named after a cell.
             None => {
@@ -156,9 +161,7 @@ pub(super) fn equal_rows(
             let mut own = fields.get(&text.id).into_iter().flatten();
             digest_of(text) == Some(table.digest(row).text)
                 && are_alike(&text.name, &name)
-                && identities.table(text.id).is_some_and(|origin| {
-                    may_be_one_table(&origin.label, label) || are_alike(&origin.label, &table.name)
-                })
+                && identities.table(text.id).is_some_and(|origin| may_mean(&origin.label, label, &table.name))
                 && own.all(|(name, value)| value_of(&cells, name).is_none_or(|cell| cell == value))
         };
         found.extend(names.with_end(&name).filter(is_equal).map(|text| (text.id, table.id_of(row))));

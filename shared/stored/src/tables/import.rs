@@ -16,7 +16,7 @@ use node::api::{ErrorCode, Request, RequestError};
 use node::state_machine::{Document, Origin, Retention};
 use questions::fields::{is_same_field, value_of};
 use questions::report::counted;
-use rows::labels::{may_be_one_table, sheet_of};
+use rows::labels::Label;
 use rows::{Columns, GroupRecord, Leaving, NewGroup, Paired, Pairing, Table, TableRecord, Tally};
 use std::ops::Range;
 use std::sync::Arc;
@@ -25,8 +25,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct NewTable {
     pub name: String,
-    /// See [`rows::labels`].
-    pub label: String,
+    pub label: Label,
     /// The headers of the columns that become its texts.
     pub text_columns: Vec<String>,
     pub retention: Retention,
@@ -89,12 +88,12 @@ pub struct Import<C: Cluster> {
     column_bytes: usize,
 }
 
-pub(super) fn have_same_columns(table: &StoredTable, label: &str, text_columns: &[String]) -> bool {
+pub(super) fn have_same_columns(table: &StoredTable, label: &Label, text_columns: &[String]) -> bool {
     let own = &table.listed.stored.record.text_columns;
     let have_same_headers = own.len() == text_columns.len()
         && own.iter().zip(text_columns).all(|(one, other)| is_same_field(one, other));
-    sheet_of(table.label()) == sheet_of(label)
-        && (have_same_headers && !own.is_empty() || may_be_one_table(table.label(), label))
+    table.label().has_same_sheet(label)
+        && (have_same_headers && !own.is_empty() || table.label().may_be_one_table(label))
 }
 
 impl NewTable {

@@ -17,6 +17,7 @@ use crate::input::{Container, DownloadedText, HandIn, Kind, Labels, Metadata, Re
 use crate::readers::package::Package;
 use crate::records::Reader;
 use base::limits;
+use rows::labels::Label;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead as _, BufReader, Read, Seek};
@@ -54,7 +55,7 @@ pub struct Entry {
     pub hand_in: Option<HandIn>,
     /// The label of the table from which a text was read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub read_from: Option<String>,
+    pub read_from: Option<Label>,
     /// Whether it counts only once together with an equal text that precedes it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_copy: bool,

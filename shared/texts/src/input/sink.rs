@@ -3,6 +3,7 @@
 use crate::input::encoding::DetectedEncoding;
 use crate::input::{Kind, Labels, Refusal, Remark};
 use base::ids::NodeId;
+use rows::labels::Label;
 use rows::{DownloadedTable, NewGroup};
 use serde::{Deserialize, Serialize};
 use std::io;
@@ -79,7 +80,7 @@ pub struct DownloadedText {
     /// Set if a pupil has handed it in.
     pub hand_in: Option<HandIn>,
     /// The label of the table from which it was read.
-    pub table: Option<String>,
+    pub table: Option<Label>,
     /// Whether it counts only once together with an equal text that precedes it.
     pub may_be_copy: bool,
 }

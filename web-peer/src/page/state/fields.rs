@@ -2,6 +2,7 @@
 
 use super::dates::Dates;
 use super::filter::{self, Test};
+use super::rows::label_of;
 use super::usefulness;
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::format::capitalised;
@@ -47,6 +48,8 @@ pub struct Field {
     pub dates: Option<Dates>,
     /// The values that the summary of the tables has left out.
     pub omitted: Omitted,
+    /// If it tells tables apart: the title of each, by its value.
+    titles: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -93,8 +96,8 @@ impl Field {
     }
 
     /// A value as people know it.
-    pub fn shown<'a>(&self, label: &'a str) -> &'a str {
-        if self.is_table() { table_title(label) } else { label }
+    pub fn shown<'a>(&'a self, label: &'a str) -> &'a str {
+        self.titles.get(label).map_or(label, String::as_str)
     }
 
     /// Whether nearly all values are numbers or codes, and enough of them for a range. They sort first.
@@ -210,11 +213,6 @@ pub fn written(texts: &BTreeSet<DocumentId>) -> String {
     ids.join(",")
 }
 
-/// The file and sheet of a table, without its column.
-pub fn table_title(source: &str) -> &str {
-    source.rsplit_once(", column ").map_or(source, |(file, _)| file)
-}
-
 /// The fields that occur in any of these texts or in the summarised rows, the most useful first.
 pub fn fields_of(
     texts: &[Rc<Document>],
@@ -222,18 +220,30 @@ pub fn fields_of(
     summary: Option<&TableSummary>,
 ) -> Vec<Field> {
     let singles = texts.iter().filter(|text| !text.is_table());
+    let tables = summary.iter().flat_map(|summary| &summary.tables);
+
+    // A table's label is its value.
+    let mut titles: BTreeMap<String, String> = BTreeMap::new();
+    titles.extend(tables.clone().map(|table| (table.label.clone(), label_of(table).title())));
+    let mut labelled = Vec::new();
+    for text in singles.clone() {
+        let Some(origin) = identities.table(text.id) else { continue };
+        let value = origin.label.to_string();
+        titles.entry(value.clone()).or_insert_with(|| origin.label.title());
+        labelled.push((text.id, value));
+    }
 
     // Most values recur, so they are gathered as they are written before any is parsed.
     let mut written = BTreeMap::<&str, BTreeMap<&str, (Vec<DocumentId>, usize)>>::new();
     for text in singles.clone() {
-        let own = said.get(&text.id).into_iter().flatten().map(|(name, value)| (name.as_str(), value));
-        let table = identities.table(text.id).map(|origin| (TABLE_CONDITION, &origin.label));
-        for (name, value) in own.chain(table) {
+        for (name, value) in said.get(&text.id).into_iter().flatten() {
             written.entry(name).or_default().entry(value).or_default().0.push(text.id);
         }
     }
+    for (text, value) in &labelled {
+        written.entry(TABLE_CONDITION).or_default().entry(value).or_default().0.push(*text);
+    }
 
-    let tables = summary.iter().flat_map(|summary| &summary.tables);
     let summarised = summary.iter().flat_map(|summary| &summary.fields);
     let cells =
         summarised.clone().flat_map(|field| field.values.iter().map(|it| (&*field.name, &it.value, it.rows)));
@@ -258,7 +268,8 @@ pub fn fields_of(
         let of_rows = summarised.clone().find(|field| field.name.to_lowercase() == key);
         let omitted =
             of_rows.map(|it| Omitted { values: it.other_values, rows: it.other_rows }).unwrap_or_default();
-        field(name, values, omitted)
+        let field = field(name, values, omitted);
+        if field.is_table() { Field { titles: titles.clone(), ..field } } else { field }
     });
     let tells_apart = |field: &Field| {
         let has_rows = field.every().iter().any(|table| table.len() > 1);
@@ -292,7 +303,7 @@ fn field(name: &str, spellings: Vec<Value>, omitted: Omitted) -> Field {
         sort_by_name(&mut values[numbers..], |value| &value.label);
     }
     let unlisted = if is_listed { Vec::new() } else { std::mem::take(&mut values) };
-    Field { name: name.to_owned(), values, unlisted, spans, scale, dates, omitted }
+    Field { name: name.to_owned(), values, unlisted, spans, scale, dates, omitted, titles: BTreeMap::new() }
 }
 
 /// Whether it has a place among the numbers or the codes.

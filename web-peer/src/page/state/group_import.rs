@@ -23,9 +23,8 @@ use futures_channel::oneshot;
 use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, RequestError};
-use rows::labels::Labeller;
+use rows::labels::Label;
 use std::cell::RefCell;
-use std::collections::BTreeSet;
 use std::pin::pin;
 use web_sys::MessageChannel;
 use words::Mode;
@@ -84,7 +83,7 @@ struct GroupImport {
     storing: Option<Files>,
     cancelled: oneshot::Receiver<()>,
     /// The labels of the stored tables. Two that arrive together with one name are no versions of each other.
-    labels: BTreeSet<String>,
+    labels: Vec<Label>,
     /// The user's answer holds for all further files.
     intent: Intent,
     progress: TableProgress,
@@ -191,7 +190,7 @@ impl GroupImport {
             controller: controller.clone(),
             storing: Some(storing),
             cancelled,
-            labels: BTreeSet::new(),
+            labels: Vec::new(),
             intent: UNANSWERED,
             progress: TableProgress { expected, ..TableProgress::default() },
             started_at: None,
@@ -227,7 +226,7 @@ impl GroupImport {
     async fn read(&mut self, at: usize, file: &InputFile) -> Result<Rest, Ended> {
         let choice = file.choice.as_deref().and_then(|choice| serde_json::from_str::<Choice>(choice).ok());
         let Choice { sheet, column, .. } = choice.unwrap_or_default();
-        let label_of = |name: &str| Some(Labeller::new(name, sheet.as_deref(), column.as_ref()?).of(name));
+        let label_of = |name: &str| Some(Label::new(name, sheet.as_deref(), column.as_ref()?));
         let blob = match &file.blob {
             Ok(blob) => blob,
             Err(why) => {
@@ -278,10 +277,11 @@ impl GroupImport {
     async fn begin(
         &mut self,
         first: &Group,
-        label: String,
+        label: Label,
         predecessor: Option<DocumentId>,
     ) -> Result<(), Ended> {
-        let intent = if self.labels.insert(label.clone()) { self.intent } else { KEEP_BOTH };
+        let intent = if self.labels.contains(&label) { KEEP_BOTH } else { self.intent };
+        self.labels.push(label.clone());
         self.started_at.get_or_insert_with(js_sys::Date::now);
         let file = TableFile {
             name: first.name.clone(),

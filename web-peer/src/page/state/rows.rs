@@ -7,12 +7,22 @@ use api::{DocumentList, DocumentView, TableShare, TableSummary};
 use base::ids::DocumentId;
 use gloo_timers::callback::Timeout;
 use node::state_machine::Document;
+use rows::labels::Label;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
 
 /// After a summary could not be fetched.
 const RETRY_MS: u32 = 2000;
+
+pub fn label_of(share: &TableShare) -> Label {
+    Label {
+        file: share.file.clone(),
+        sheet: share.sheet.clone(),
+        column: share.column.clone(),
+        number: share.number,
+    }
+}
 
 /// The texts of a selection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -12,7 +12,7 @@ use catalogue::TableOrigin;
 use catalogue::migrate::{
     Findings, HAND_IN, IMPORTING, REPLACED_BY, TABLE, is_named_after_field, is_own_field,
 };
-use rows::labels::may_be_one_table;
+use rows::labels::Label;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -170,10 +170,11 @@ impl<'a> Reader<'a> {
             };
             let import = unfinished.iter().find(is_its_import).map(|(_, label)| *label);
 
-            let label = fields.get(TABLE).map(String::as_str).or(import).or_else(|| file_of_early_row(text));
+            let of_file = |file: &str| Label { file: file.to_owned(), ..Label::default() };
+            let sentence = fields.get(TABLE).map(String::as_str).or(import);
+            let label = sentence.map(Label::from_sentence).or_else(|| file_of_early_row(text).map(of_file));
             if let Some(label) = label.filter(|_| !text.is_table()) {
-                let origin =
-                    TableOrigin { label: label.to_owned(), is_incomplete: import.is_some(), row: None };
+                let origin = TableOrigin { label, is_incomplete: import.is_some(), row: None };
                 origins.push((text.id, origin));
             }
         }
@@ -186,6 +187,10 @@ struct Set<'a> {
     members: Vec<DocumentId>,
     /// The members that differ in their names or fields. `a` may be a copy of `x/a` or of `y/a`, but not of both.
     kinds: Vec<&'a Document>,
+}
+
+fn may_be_one_table(sentence: &str, other: &str) -> bool {
+    Label::from_sentence(sentence).may_be_one_table(&Label::from_sentence(other))
 }
 
 fn file_of_row(text: &Document) -> Option<&str> {

@@ -122,7 +122,10 @@ fn single_rows_keep_their_table_and_their_versions() {
     let identities = room.convert();
     assert_eq!(room.counted(), [new]);
     assert_eq!(identities.replaced_by(document(removed)), Some(document(new)));
-    assert_eq!(identities.table(document(old)).map(|origin| origin.label.as_str()), Some(LABEL));
+    assert_eq!(
+        identities.table(document(old)).map(|origin| origin.label.to_string()).as_deref(),
+        Some(LABEL)
+    );
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::Entry;
 use base::paths::last_part;
+use rows::labels::Label;
 use std::collections::BTreeSet;
 
 pub(super) const INDEX: &str = ".wordraft-room-1.json";
@@ -14,10 +15,11 @@ pub(super) fn convert(index: &mut [Entry]) {
     let mut seen = BTreeSet::new();
     for entry in index {
         entry.fields.remove(IMPORTING);
-        entry.read_from = entry.fields.remove(TABLE);
+        let label = entry.fields.remove(TABLE);
+        entry.read_from = label.as_deref().map(Label::from_sentence);
 
         // Those releases took all equal namesakes for copies, unless they were rows with other fields.
-        let row = entry.read_from.as_deref().map(|label| (last_part(label).to_owned(), entry.fields.clone()));
+        let row = label.map(|label| (last_part(&label).to_owned(), entry.fields.clone()));
         entry.may_be_copy = !seen.insert((last_part(&entry.name).to_owned(), row));
     }
 }

@@ -9,6 +9,7 @@ use base::formulas::{escape_reversibly, unescape};
 use base::ids::DocumentId;
 use base::limits;
 use csv::ByteRecord;
+use rows::labels::Label;
 use rows::{Builder, Cell, DownloadedTable, NewGroup, Overridden, Row, Values};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read, Write};
@@ -30,7 +31,7 @@ pub struct TableEntry {
     /// The table's id in the room.
     pub id: DocumentId,
     /// The table's file, sheet and column.
-    pub label: String,
+    pub label: Label,
     /// The headers of the columns that have become its texts.
     pub text_columns: Vec<String>,
     /// The names of its rows' fields.

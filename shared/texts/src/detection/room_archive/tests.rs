@@ -39,7 +39,7 @@ fn archive(text: &[u8]) -> Vec<u8> {
 fn with_table(csv: &str) -> Vec<u8> {
     let table = TableEntry {
         id: base::ids::DocumentId::from_bytes([1; 10]),
-        label: "a, column text".to_owned(),
+        label: Label::new("a", None, "text"),
         text_columns: vec!["text".to_owned()],
         columns: vec!["town".to_owned()],
         rows: 2,

@@ -3,9 +3,11 @@
 use super::Model;
 use crate::page::browser::collation::sort_by_name;
 use crate::page::state::fields::{Fields, fields_of};
+use crate::page::state::rows::label_of;
 use api::TableShare;
 use base::ids::DocumentId;
 use node::state_machine::Document;
+use rows::labels::Label;
 use rows::rows_of;
 use std::any::Any;
 use std::cell::OnceCell;
@@ -27,12 +29,19 @@ pub struct Corpus {
 /// An entry of the list of texts that stands for many.
 #[derive(Clone, PartialEq)]
 pub struct ListedTable {
-    /// Its file, sheet and column.
+    pub label: Label,
+    /// The label's sentence, which is its value in conditions.
     pub source: String,
     /// If its rows are stored in groups, this has only the table's own id.
     pub rows: Vec<DocumentId>,
     /// Whether an earlier release has stored only some of its rows.
     pub is_incomplete: bool,
+}
+
+impl ListedTable {
+    fn new(label: Label, rows: Vec<DocumentId>) -> ListedTable {
+        ListedTable { source: label.to_string(), label, rows, is_incomplete: false }
+    }
 }
 
 /// The rows of the list of texts, and the tables among them.
@@ -141,10 +150,10 @@ impl Model {
     fn listing(&self) -> Rc<Listing> {
         cached(&self.corpus.listing, || {
             let rows = self.distinct_rows();
-            let grouped = self.documents.values().filter(|text| text.is_table()).map(|table| ListedTable {
-                source: self.rows_of(table.id).map_or(&table.name, |share| &share.label).clone(),
-                rows: vec![table.id],
-                is_incomplete: false,
+            let grouped = self.documents.values().filter(|text| text.is_table()).map(|table| {
+                let before_summary = || Label { file: table.name.clone(), ..Label::default() };
+                let label = self.rows_of(table.id).map_or_else(before_summary, label_of);
+                ListedTable::new(label, vec![table.id])
             });
             let mut tables = self.tables_of_single_rows(&rows);
             tables.extend(grouped);
@@ -218,12 +227,8 @@ impl Model {
         let mut tables: Vec<ListedTable> = Vec::new();
         for text in texts {
             let Some(origin) = self.identities.table(text.id) else { continue };
-            let at = tables.iter().rposition(|table| table.source == origin.label).unwrap_or_else(|| {
-                tables.push(ListedTable {
-                    source: origin.label.clone(),
-                    rows: Vec::new(),
-                    is_incomplete: false,
-                });
+            let at = tables.iter().rposition(|table| table.label == origin.label).unwrap_or_else(|| {
+                tables.push(ListedTable::new(origin.label.clone(), Vec::new()));
                 tables.len() - 1
             });
             tables[at].rows.push(text.id);

@@ -137,7 +137,7 @@ pub fn Columns(Props { model, table: pending, text, on_close, on_fields }: &Prop
             return Some(Chosen { fields, ..Chosen::new(text, table, Some(text_column)) });
         }
 
-        let former = begun.as_deref().and_then(|table| Some(table.source.rsplit_once(", column ")?.1));
+        let former = begun.as_deref().and_then(|table| table.label.column.as_deref());
         let columns = &text.tables.first()?.columns;
         Some(Chosen::new(
             text,

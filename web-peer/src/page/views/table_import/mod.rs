@@ -108,7 +108,7 @@ fn interrupted(model: &Model, pending: &PendingTable) -> Option<Rc<ListedTable>>
 }
 
 fn is_of_file(table: &ListedTable, pending: &PendingTable) -> bool {
-    table.source.starts_with(&format!("{}, ", pending.file.name))
+    table.label.file == pending.file.name
 }
 
 /// The files for which one answer is enough.

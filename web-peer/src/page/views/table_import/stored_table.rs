@@ -40,7 +40,7 @@ impl Earlier {
     }
 
     fn of(share: &TableShare, name: &str, text: &PreviewedText) -> Option<Earlier> {
-        let is_its_sheet = |table: &Table| share.label.contains(&format!(", sheet {}, ", table.name));
+        let is_its_sheet = |table: &Table| share.sheet.as_ref() == Some(&table.name);
         let at = text.tables.iter().position(is_its_sheet).unwrap_or(0);
         let table = text.tables.get(at)?;
         Some(Earlier {

@@ -5,7 +5,6 @@ use crate::page::browser::address;
 use crate::page::browser::dropped::files_of;
 use crate::page::browser::format::plural;
 use crate::page::state::controller::{Controller, use_controller};
-use crate::page::state::fields::table_title;
 use crate::page::state::model::{ListedTable, Model, ModelProps, may_change};
 use crate::page::state::question::Question;
 use crate::page::state::sentences;
@@ -55,21 +54,21 @@ pub fn TableEntry(Props { model, table }: &Props) -> Html {
         let table = table.clone();
         controller.on_click(move |controller| action(controller, &model, &table))
     };
-    let title = table_title(&table.source);
+    let title = table.label.title();
     let size = match &model.summary {
         _ if table.is_incomplete => rows_so_far(table),
         _ if !last.is_table() => plural(table.rows.len() as u64, "row", "rows"),
         None => "…".to_owned(),
         Some(_) => plural(model.rows_of(last.id).map_or(0, |share| share.rows) as u64, "row", "rows"),
     };
-    let column = table.source.rsplit_once(", column ").map(|(_, column)| format!(", column {column}"));
+    let column = table.label.subtitle();
     let notes = model.notes.iter().filter(|(id, _)| table.rows.contains(id)).flat_map(|(_, notes)| notes);
     let incomplete =
         model.cluster.iter().flat_map(|view| &view.incomplete).filter(|part| part.document == last.id);
     let notes = incomplete.map(sentences::incomplete).chain(notes.cloned());
     html! {
         <>
-            <button class="name" translate="no" onclick={act(|it, model, table| it.open(Some(Question::Rows { texts: selection(model, table) })))}>{ title }</button>
+            <button class="name" translate="no" onclick={act(|it, model, table| it.open(Some(Question::Rows { texts: selection(model, table) })))}>{ &title }</button>
             <p class="quiet">{ size }<bdi>{ column }</bdi></p>
             { for notes.map(|note| html! { <p class="quiet note">{ note }</p> }) }
             <span class="actions">
@@ -97,7 +96,7 @@ pub fn Incomplete(ModelProps { model }: &ModelProps) -> Html {
         html! {
             <div class="suggestion incomplete" role="status">
                 <p>
-                    <strong><bdi>{ table_title(&table.source) }</bdi>{ format!(" is incomplete: {}.", rows_so_far(table)) }</strong>
+                    <strong><bdi>{ table.label.title() }</bdi>{ format!(" is incomplete: {}.", rows_so_far(table)) }</strong>
                     { " Its import was interrupted. Answers lack the other rows." }
                 </p>
                 { (!address::only_watches()).then(|| chooser(&controller, mode)) }
