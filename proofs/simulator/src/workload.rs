@@ -118,7 +118,7 @@ impl Workload {
         if !keeps_results {
             self.deleted_with_results.insert(id);
         }
-        let request = Request::DeleteTexts { ids: vec![id], keeps_results };
+        let request = Request::DeleteTexts { ids: vec![id], rows: Vec::new(), keeps_results };
         let (mode, kind) = (Mode::Unicode, JobKind::Words);
         let session = Session { node, text: Vec::new(), mode, kind, step: Step::Deleting };
         Some(self.ask(session, request))

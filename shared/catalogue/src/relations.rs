@@ -3,7 +3,7 @@
 use crate::records::{Place, SourceId};
 use crate::{Catalogue, TextsMut};
 use base::ids::DocumentId;
-use rows::CopiedRows;
+use rows::{CopiedRows, RowSet};
 use serde::{Deserialize, Serialize};
 
 /// Most texts have none of this, and no record.
@@ -15,6 +15,8 @@ pub struct Relations {
     pub copied_rows: Vec<CopiedRows>,
     /// Whether an earlier release has stored it, and it has yet to be [compared](crate::migrate::Comparison) with the room's tables.
     pub is_uncompared: bool,
+    /// The rows of this table that large deletions have taken, and that its blocks still have. Each set has the stamp of an edit.
+    pub deleted_rows: Vec<(u64, RowSet)>,
 }
 
 /// Names a set of equal texts, of which a question uses one.
@@ -82,12 +84,17 @@ impl Catalogue {
         texts: &mut dyn TextsMut,
         change: &dyn Fn(&mut Relations),
     ) {
+        self.change_relations(text, change);
+        texts.touch(text);
+    }
+
+    /// Like [`Catalogue::relate`], for a change that leaves the text's identity as it is.
+    pub(crate) fn change_relations(&mut self, text: DocumentId, change: &dyn Fn(&mut Relations)) {
         let mut relations = self.relations.remove(&text).unwrap_or_default();
         change(&mut relations);
         if relations != Relations::default() {
             self.relations.insert(text, relations);
         }
-        texts.touch(text);
     }
 
     /// Must be called when a source has other versions or another place.

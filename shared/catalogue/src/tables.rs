@@ -3,7 +3,7 @@
 
 use crate::{Catalogue, Reading, TextsMut};
 use base::ids::{DocumentId, Hash};
-use rows::{RowEdit, TableRecord, rows_of, serial_of};
+use rows::{RowEdit, RowSet, TableRecord, rows_of, serial_of};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -62,12 +62,31 @@ impl Catalogue {
     pub fn table_of_row(&self, row: DocumentId) -> Option<DocumentId> {
         let table = *self.tables.range(rows_of(row)).next()?;
         self.table(table)?.record.group_of(serial_of(table, row))?;
-        let is_deleted = self.row_edits.get(&row).is_some_and(|edit| edit.is_deleted);
+        let is_deleted = self.row_edits.get(&row).is_some_and(|edit| edit.is_deleted)
+            || self.deleted_sets(table).any(|set| set.contains(row));
         (!is_deleted && self.why_trashed(table).is_none()).then_some(table)
     }
 
     pub fn edits_of(&self, table: DocumentId) -> impl Iterator<Item = (&DocumentId, &RowEdit)> {
         self.row_edits.range(rows_of(table))
+    }
+
+    /// What large deletions have taken of a table since its blocks were written. Small ones are among its edits.
+    pub fn deleted_sets(&self, table: DocumentId) -> impl Iterator<Item = &RowSet> {
+        self.relations.get(&table).into_iter().flat_map(|relations| &relations.deleted_rows).map(|(_, set)| set)
+    }
+
+    /// The rows that were deleted since the table's blocks were written. Two deletions may have named the same one.
+    pub fn deleted_rows(&self, table: DocumentId) -> impl Iterator<Item = DocumentId> {
+        let edited = self.edits_of(table).filter(|(_, edit)| edit.is_deleted).map(|(row, _)| *row);
+        edited.chain(self.deleted_sets(table).flat_map(RowSet::rows))
+    }
+
+    /// The caller has checked that the table exists.
+    pub fn delete_rows(&mut self, rows: &RowSet) {
+        self.settings.last_edit += 1;
+        let stamp = self.settings.last_edit;
+        self.change_relations(rows.table, &|relations| relations.deleted_rows.push((stamp, rows.clone())));
     }
 
     pub fn last_edit(&self) -> u64 {
@@ -94,6 +113,7 @@ impl Catalogue {
         for row in edits.map(|(row, _)| *row).collect::<Vec<_>>() {
             self.row_edits.remove(&row);
         }
+        self.change_relations(table, &|relations| relations.deleted_rows.retain(|(stamp, _)| *stamp > folded));
     }
 
     /// Gives a text the blocks of a table, and erases those that it had.

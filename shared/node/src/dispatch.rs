@@ -82,8 +82,8 @@ impl Node {
             Request::DeleteDocument { document } => {
                 requests::submit(env, proposals, id, Command::DeleteDocument { id: document })?
             }
-            Request::DeleteTexts { ids, keeps_results } => {
-                requests::submit(env, proposals, id, Command::DeleteTexts { ids, keeps_results })?
+            Request::DeleteTexts { ids, rows, keeps_results } => {
+                requests::submit(env, proposals, id, Command::DeleteTexts { ids, rows, keeps_results })?
             }
             Request::SubmitJob { job, documents, options, kind } => {
                 let command = requests::job_command(env, job, documents, options, kind)?;

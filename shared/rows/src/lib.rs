@@ -16,6 +16,7 @@ mod likeness;
 mod overridden;
 mod pairing;
 mod records;
+mod row_set;
 mod strings;
 mod table;
 #[cfg(test)]
@@ -33,6 +34,7 @@ pub use records::{
     CopiedRows, DownloadedTable, GroupRecord, RowEdit, TableRecord, Values, is_in_table, row_id, rows_of,
     serial_of,
 };
+pub use row_set::RowSet;
 pub use strings::{Dictionary, Strings};
 pub use table::{Group, Row, Table, numbered_name};
 pub use texts::{ROW_END, Texts, TextsWriter};

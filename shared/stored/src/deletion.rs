@@ -7,7 +7,7 @@ use base::ids::DocumentId;
 use base::limits;
 use node::state_machine::Document;
 use questions::row_groups::Standing;
-use rows::Retired;
+use rows::{Retired, RowSet};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]
@@ -16,8 +16,8 @@ pub struct Plan {
     pub earlier: Vec<DocumentId>,
     /// Current texts and rows, and whole tables.
     pub current: Vec<DocumentId>,
-    /// The tables that lose more than [`EDITED_ROWS_MAX`] rows, each with those.
-    pub in_blocks: Vec<(DocumentId, Vec<DocumentId>)>,
+    /// The rows of the tables that lose more than [`EDITED_ROWS_MAX`], but not all.
+    pub rows: Vec<RowSet>,
     /// The texts and tables that it changes, all of which the client must be allowed to change.
     pub changed: Vec<Document>,
     pub report: api::Deleted,
@@ -81,7 +81,7 @@ impl Catalogue {
             if is_whole {
                 deletion.current.push(id);
             } else if rows.len() > EDITED_ROWS_MAX {
-                deletion.in_blocks.push((id, rows));
+                deletion.rows.push(RowSet::new(id, &rows));
             } else {
                 let (current, earlier): (Vec<_>, Vec<_>) = rows.into_iter().partition(is_current);
                 deletion.current.extend(current);

@@ -11,7 +11,7 @@ mod rivals;
 mod trash;
 mod writing;
 
-pub use changes::{delete_rows, describe_rows, make_current, needs_tidying, tidy};
+pub use changes::{describe_rows, make_current, needs_tidying, tidy};
 pub use import::{FromDownload, Import, Imported, NewTable};
 pub use loading::{ColumnCache, Listing};
 pub use trash::{change_trash, trashed_rows};
@@ -30,7 +30,8 @@ use questions::row_groups::{RowList, Rows, Slot, Standing};
 use rows::{Malformed, Retired, Texts};
 use std::sync::Arc;
 
-/// A change to more rows of a table goes straight into its blocks. Fewer are edits in the replicated state, which need no disk space.
+/// A change to so many rows of a table is an edit for each in the replicated state. The fields of more go straight into the blocks, and
+/// their deletion is one [`rows::RowSet`].
 pub const EDITED_ROWS_MAX: usize = 200;
 
 #[derive(Debug, Default)]

@@ -130,7 +130,7 @@ impl Step {
                 let options = JobOptions { mode: Mode::Whitespace, top: 1, verify: 1 };
                 Request::SubmitJob { job: Some(*job), documents: vec![*id], options, kind: JobKind::Words }
             }
-            Step::DeleteReport(id) => Request::DeleteTexts { ids: vec![*id], keeps_results: true },
+            Step::DeleteReport(id) => Request::DeleteTexts { ids: vec![*id], rows: Vec::new(), keeps_results: true },
             Step::OpenRound => edit(Edit::OpenRound { name: "week 1".to_owned(), key: RoundKey(1) }),
             Step::Read(promises) => {
                 *promises = model.promises();

@@ -8,9 +8,9 @@ use base::ids::DocumentId;
 use catalogue::{Answer, Query};
 use node::api::{ErrorCode, Request, RequestError};
 use node::state_machine::{Document, Job, JobState};
+use rows::RowSet;
 use std::collections::BTreeSet;
 use stored::deletion::Plan;
-use stored::tables::delete_rows;
 
 impl NodeHandle {
     /// Deletes the selected texts and rows with their earlier versions. Nothing is deleted unless `may_delete` allows all of them.
@@ -21,14 +21,11 @@ impl NodeHandle {
         may_delete: impl Fn(&Document) -> Result<(), E>,
     ) -> Result<Deleted, E> {
         let catalogue = self.catalogue().await?;
-        let Plan { earlier, current, in_blocks, changed, report } =
+        let Plan { earlier, current, rows, changed, report } =
             long_work::run(|| catalogue.deletion(selections))?;
         changed.iter().try_for_each(may_delete)?;
 
-        self.delete_texts([earlier, current].concat(), keeps_results).await?;
-        for (table, rows) in in_blocks {
-            long_work::run_async(delete_rows(self, &self.columns(), table, &rows, keeps_results)).await?;
-        }
+        self.delete_with_rows([earlier, current].concat(), rows, keeps_results).await?;
         Ok(report)
     }
 
@@ -53,18 +50,22 @@ impl NodeHandle {
     /// Deletes texts, tables and rows in one commit. It cancels the counts of them that questions have started, since no client asked
     /// for those. Any other running job is a conflict.
     pub async fn delete_texts(&self, ids: Vec<DocumentId>, keeps_results: bool) -> ServiceResult<()> {
-        if ids.is_empty() {
+        self.delete_with_rows(ids, Vec::new(), keeps_results).await
+    }
+
+    async fn delete_with_rows(&self, ids: Vec<DocumentId>, rows: Vec<RowSet>, keeps_results: bool) -> ServiceResult<()> {
+        if ids.is_empty() && rows.is_empty() {
             return Ok(());
         }
 
-        let delete =
-            async || self.request(Request::DeleteTexts { ids: ids.clone(), keeps_results }).await.map(drop);
+        let doomed: BTreeSet<DocumentId> = ids.iter().copied().chain(rows.iter().map(|set| set.table)).collect();
+        let request = Request::DeleteTexts { ids, rows, keeps_results };
+        let delete = async || self.request(request.clone()).await.map(drop);
         let conflict = match delete().await {
             Err(error) if error.code == ErrorCode::Conflict => error,
             deleted => return deleted,
         };
 
-        let doomed = BTreeSet::from_iter(ids.iter().copied());
         let is_affected = |text: &DocumentId| doomed.range(rows::rows_of(*text)).next().is_some();
         let mut jobs = self.jobs().await?;
         jobs.retain(|job| job.state == JobState::Running && job.documents.iter().any(is_affected));

@@ -24,6 +24,7 @@ use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::time::Duration;
 use bytes::Bytes;
 use raft::Index;
+use rows::RowSet;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -158,6 +159,7 @@ pub enum Request {
     /// See [`Command::DeleteTexts`](crate::state_machine::Command::DeleteTexts).
     DeleteTexts {
         ids: Vec<DocumentId>,
+        rows: Vec<RowSet>,
         keeps_results: bool,
     },
     /// Changes a text's name. It keeps its id, fields and results.

@@ -4,7 +4,7 @@ use crate::state_machine::{BlockRef, StateMachine};
 use base::ids::DocumentId;
 use base::time::{Duration, Time};
 use catalogue::{Place, StoredTable};
-use rows::{CopiedRows, RowEdit};
+use rows::{CopiedRows, RowEdit, RowSet};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -33,7 +33,27 @@ pub struct ListedTable {
     pub blocks: Vec<BlockRef>,
     pub place: Place,
     pub edits: Vec<(DocumentId, RowEdit)>,
+    pub deleted: Vec<RowSet>,
     pub copies: Vec<CopiedRows>,
+}
+
+impl ListedTable {
+    /// Whether its blocks lack any change.
+    pub fn has_edits(&self) -> bool {
+        !self.edits.is_empty() || !self.deleted.is_empty()
+    }
+
+    /// Its edits, with one for each row of its large deletions. No row is deleted twice.
+    pub fn all_edits(&self) -> Vec<(DocumentId, RowEdit)> {
+        let mut deleted: Vec<DocumentId> = self.deleted.iter().flat_map(RowSet::rows).collect();
+        deleted.sort_unstable();
+        deleted.dedup();
+
+        let mut edits = self.edits.clone();
+        edits.retain(|(row, _)| deleted.binary_search(row).is_err());
+        edits.extend(deleted.into_iter().map(|row| (row, RowEdit { is_deleted: true, ..RowEdit::default() })));
+        edits
+    }
 }
 
 impl TableListing {
@@ -53,6 +73,7 @@ impl TableListing {
                 blocks: manifest.blocks.clone(),
                 place: catalogue.place_of(id).clone(),
                 edits: catalogue.edits_of(id).map(|(row, edit)| (*row, edit.clone())).collect(),
+                deleted: catalogue.deleted_sets(id).cloned().collect(),
                 copies: catalogue.copied_rows(id).to_vec(),
             });
         }

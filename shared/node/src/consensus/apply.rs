@@ -98,6 +98,7 @@ pub(crate) fn install(
     for id in after.tables() {
         if before.table(id) != after.table(id)
             || before.edits_of(id).ne(after.edits_of(id))
+            || before.deleted_sets(id).ne(after.deleted_sets(id))
             || before.copied_rows(id) != after.copied_rows(id)
         {
             changes.push(Change::DocumentRenamed(id));

@@ -193,9 +193,10 @@ impl StateMachine {
             }
             Command::DeleteDocument { id } => self.delete_document(at, id, Results::Deleted, changes),
             Command::DeleteDocumentOnly { id } => self.delete_document(at, id, Results::Kept, changes),
-            Command::DeleteTexts { ids, keeps_results } => self.delete_texts(
+            Command::DeleteTexts { ids, rows, keeps_results } => self.delete_texts(
                 at,
                 &ids,
+                &rows,
                 if keeps_results { Results::Kept } else { Results::Deleted },
                 changes,
             ),

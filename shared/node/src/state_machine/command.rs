@@ -11,6 +11,7 @@ use crate::program::{Level, Program};
 use crate::state_machine::Uploaded;
 use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
+use rows::RowSet;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -159,6 +160,8 @@ pub enum Command {
     /// longer exists is skipped.
     DeleteTexts {
         ids: Vec<DocumentId>,
+        /// Further rows, which are too many to be listed.
+        rows: Vec<RowSet>,
         keeps_results: bool,
     },
 }

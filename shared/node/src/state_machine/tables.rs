@@ -9,7 +9,7 @@ use base::ids::DocumentId;
 use base::limits;
 use base::time::Time;
 use catalogue::{StoredTable, TableVersion};
-use rows::RowEdit;
+use rows::{RowEdit, RowSet};
 use std::ops::RangeInclusive;
 
 impl StateMachine {
@@ -31,7 +31,7 @@ impl StateMachine {
         let catalogue = self.catalogue();
         let texts_in = |id: &DocumentId| {
             let Some(table) = catalogue.table(*id) else { return 1 };
-            let deleted = catalogue.edits_of(*id).filter(|(_, edit)| edit.is_deleted).count();
+            let deleted = catalogue.deleted_rows(*id).count();
             u64::from(table.record.rows).saturating_sub(deleted as u64)
         };
         self.state.documents.keys().map(texts_in).sum()
@@ -175,9 +175,30 @@ impl StateMachine {
         Ok(())
     }
 
+    /// Like [`StateMachine::delete_row`], at a cost that does not depend on the number of rows. The caller has checked that no job reads them.
+    pub(super) fn delete_row_set(&mut self, at: Time, rows: &RowSet, results: Results, changes: &mut Vec<Change>) {
+        let table = rows.table;
+        if !self.state.documents.contains_key(&table) || self.state.catalogue.table(table).is_none() {
+            return;
+        }
+        self.state.catalogue.delete_rows(rows);
+        self.record_catalogue_changes();
+        changes.push(Change::DocumentRenamed(table));
+
+        let mut outdated = vec![table];
+        if results == Results::Deleted {
+            let jobs = self.indexes.jobs_of(rows::rows_of(table)).map(|job| &self.state.jobs[&job]);
+            outdated.extend(jobs.filter_map(|job| job.documents.iter().find(|row| rows.contains(**row))));
+        }
+        for id in outdated {
+            self.delete_results_of(at, id..=id, changes);
+        }
+    }
+
     /// Whether blocks still have rows or values that were deleted. Writing them again is up to the node's host.
     pub(crate) fn has_untidy_table(&self) -> bool {
-        let mut tables = self.state.catalogue.tables().filter(|id| self.state.documents.contains_key(id));
-        tables.any(|id| self.state.catalogue.edits_of(id).next().is_some())
+        let catalogue = &self.state.catalogue;
+        let mut tables = catalogue.tables().filter(|id| self.state.documents.contains_key(id));
+        tables.any(|id| catalogue.edits_of(id).next().is_some() || catalogue.deleted_sets(id).next().is_some())
     }
 }

@@ -10,6 +10,7 @@ use base::collections::map_of;
 use base::ids::{DocumentId, Hash};
 use base::time::Time;
 use catalogue::{Catalogue, Commit, IndexKey, Person, Step, Text, Texts, TextsMut};
+use rows::RowSet;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -339,10 +340,11 @@ impl StateMachine {
         &mut self,
         at: Time,
         ids: &[DocumentId],
+        rows: &[RowSet],
         results: Results,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
-        for &document in ids {
+        for &document in ids.iter().chain(rows.iter().map(|set| &set.table)) {
             let table = self.state.catalogue.table_of_row(document);
             if let Some(job) = self.running_job_of(document).or_else(|| self.running_job_in(table?..=table?))
             {
@@ -353,6 +355,9 @@ impl StateMachine {
         for &id in ids {
             self.evict(at, self.state.catalogue.trashed_versions(id), changes);
             let _is_gone = self.delete_document(at, id, results, changes);
+        }
+        for set in rows {
+            self.delete_row_set(at, set, results, changes);
         }
         Ok(())
     }

@@ -21,7 +21,7 @@ fn contributors_change_only_their_own_texts_and_jobs() {
     let rename = |document| Request::RenameDocument { document, name: "mine".to_owned() };
     for refused in [
         Request::DeleteDocument { document: other },
-        Request::DeleteTexts { ids: vec![other], keeps_results: true },
+        Request::DeleteTexts { ids: vec![other], rows: Vec::new(), keeps_results: true },
         rename(other),
         Request::ChangeKey { change },
     ] {

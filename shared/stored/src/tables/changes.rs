@@ -7,7 +7,7 @@ use crate::{Catalogue, Cluster, ServiceResult, migrate, request_error};
 use api::OtherVersions;
 use base::ids::DocumentId;
 use base::paths::are_alike;
-use catalogue::{Fields, Place, Rights};
+use catalogue::{Fields, Rights};
 use node::api::{ErrorCode, ListedTable, RequestError, TableListing};
 use node::state_machine::{FIELDS_MAX, Retention, TextFields};
 use questions::fields::is_same_field;
@@ -20,8 +20,6 @@ use std::collections::BTreeSet;
 pub(super) enum Effect {
     Keeps,
     Changes,
-    /// No result may show the words of the rows that are gone.
-    Loses,
 }
 
 /// Commits what `change` makes of a table, and returns its result. `None` if there is no such table.
@@ -46,7 +44,7 @@ pub(super) async fn change_table<C: Cluster, T>(
         let mut table = tables.rows.tables()[at].table.clone();
         result = Some(change(tables, &mut table)?);
         let has_other_copies = table.copies != tables.rows.tables()[at].table.copies;
-        if earlier.listed.edits.is_empty()
+        if !earlier.listed.has_edits()
             && !has_other_copies
             && !table.groups.iter().any(|group| group.is_changed)
         {
@@ -67,7 +65,7 @@ pub(super) async fn change_table<C: Cluster, T>(
             origin: None,
             former_rows: Vec::new(),
             has_other_rows: effect != Effect::Keeps,
-            has_lost_rows: effect == Effect::Loses,
+            has_lost_rows: false,
         };
         if writer.commit(tables, draft).await?.is_some() {
             return Ok(result);
@@ -83,7 +81,7 @@ fn contended() -> RequestError {
 fn is_untidy(listing: &TableListing, table: &ListedTable) -> bool {
     let has_old_trash =
         table.stored.record.trashed_since.is_some_and(|since| since + listing.trash_period <= listing.now);
-    has_old_trash || !table.edits.is_empty()
+    has_old_trash || table.has_edits()
 }
 
 /// Whether any blocks have deleted rows, outdated fields, or rows whose time in the trash is over. An earlier release may also have
@@ -117,27 +115,6 @@ pub async fn tidy<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult
             .and(outcome);
     }
     outcome
-}
-
-/// Takes rows out of a table's blocks, in one commit.
-pub async fn delete_rows<C: Cluster>(
-    cluster: &C,
-    cache: &ColumnCache,
-    table: DocumentId,
-    rows: &[DocumentId],
-    keeps_results: bool,
-) -> ServiceResult<()> {
-    let edits: Vec<_> =
-        rows.iter().map(|row| (*row, RowEdit { is_deleted: true, ..RowEdit::default() })).collect();
-    let effect = if keeps_results { Effect::Changes } else { Effect::Loses };
-    let delete = |tables: &Tables, table: &mut Table| {
-        let place = tables.position(table.id).map(|at| &tables.stored[at].listed.place);
-        if matches!(place, Some(Place::Project { .. })) {
-            table.withdraw(&edits);
-        }
-        Ok(table.fold(&edits))
-    };
-    change_table(cluster, cache, (table, Rights::All, effect), delete).await.map(drop)
 }
 
 /// Sets fields of many rows of a table, in its blocks. The table's own id stands for all its rows.

@@ -76,10 +76,11 @@ impl Listing {
                 Ok(columns) => {
                     let mut source =
                         source_of(&stored, own, columns.iter().map(|(_, columns)| columns.clone()));
+                    let edits = stored.listed.all_edits();
                     if matches!(stored.listed.place, Place::Project { .. }) {
-                        source.table.withdraw(&stored.listed.edits);
+                        source.table.withdraw(&edits);
                     }
-                    stored.has_revived_rows = source.table.fold(&stored.listed.edits);
+                    stored.has_revived_rows = source.table.fold(&edits);
                     sources.push(source);
                     known.extend(columns);
                     tables.stored.push(stored);

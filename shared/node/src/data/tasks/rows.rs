@@ -72,11 +72,13 @@ impl Wanted {
 /// For each group, the rising offsets of the rows that were deleted since it was written.
 fn deleted_offsets(machine: &StateMachine, table: DocumentId, record: &TableRecord) -> Vec<Vec<u32>> {
     let mut offsets = vec![Vec::new(); record.groups.len()];
-    for (row, _) in machine.catalogue().edits_of(table).filter(|(_, edit)| edit.is_deleted) {
-        let serial = serial_of(table, *row);
-        if let Some(group) = record.group_of(serial) {
-            let offset = serial - record.groups[group].first;
-            let at = offsets[group].partition_point(|other| *other < offset);
+    for row in machine.catalogue().deleted_rows(table) {
+        let serial = serial_of(table, row);
+        let Some(group) = record.group_of(serial) else { continue };
+
+        // The rows of a large deletion come in order, so they are appended.
+        let offset = serial - record.groups[group].first;
+        if let Err(at) = offsets[group].binary_search(&offset) {
             offsets[group].insert(at, offset);
         }
     }

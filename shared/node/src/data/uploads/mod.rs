@@ -317,7 +317,15 @@ impl Uploads {
         let Some(chunk) = upload.under_way.get_mut(&position) else { return };
         let (keepers, copies) = placement::keepers(context);
         let mut next = chunk.next(&keepers, copies, context.now);
-        let may_wait = matches!(next, Next::Full) && chunk.may_wait_for_space(context.now);
+
+        // A report of a full store can be older than a deletion. Only a member's refusal is certain, and tells a full store from a failing one.
+        if next == Next::Full {
+            let unasked = chunk.unasked_without_space(&keepers);
+            if !unasked.is_empty() {
+                next = Next::Put(unasked);
+            }
+        }
+        let may_wait = next == Next::Full && chunk.may_wait_for_space(context.now);
 
         // Results can be counted again, so they go first.
         if may_wait
@@ -327,14 +335,10 @@ impl Uploads {
             && self.evicting_until <= context.now
         {
             let stored = bytes_of(&upload.stored);
-            if eviction::is_worthwhile(context, details, self.abandoned, stored, chunk.bytes.len()) {
-                // Only a member's refusal tells a full store from a failing one.
-                let unasked = chunk.unasked_without_space(&keepers);
-                if !unasked.is_empty() {
-                    next = Next::Put(unasked);
-                } else if chunk.lacks_only_space(&keepers, copies) {
-                    self.evicting_until = eviction::make_way(context, stored + self.waiting_bytes as u64);
-                }
+            if eviction::is_worthwhile(context, details, self.abandoned, stored, chunk.bytes.len())
+                && chunk.lacks_only_space(&keepers, copies)
+            {
+                self.evicting_until = eviction::make_way(context, stored + self.waiting_bytes as u64);
             }
         }
 

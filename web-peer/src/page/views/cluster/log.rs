@@ -136,6 +136,7 @@ fn command(model: &Model, logged: &Command) -> String {
         Command::DeleteDocument { id } | Command::DeleteDocumentOnly { id } => {
             format!("Delete {}", model.deleted.get(id).map_or("a text", String::as_str))
         }
+        Command::DeleteTexts { rows, .. } if !rows.is_empty() => "Delete many rows".to_owned(),
         Command::DeleteTexts { ids, .. } => match ids.last().and_then(|id| model.deleted.get(id)) {
             Some(name) if ids.len() == 1 => format!("Delete {name}"),
             _ => format!("Delete {}", texts(ids.len())),
