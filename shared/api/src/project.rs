@@ -108,3 +108,74 @@ pub struct ProjectChanged {
     /// The number of texts that were moved to the trash.
     pub trashed: usize,
 }
+
+/// What a project cannot decide by itself.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct DoubtList {
+    /// The number of all open doubts. The others are listed once these have been answered.
+    pub total: usize,
+    /// Some of the open doubts.
+    pub doubts: Vec<DoubtView>,
+}
+
+/// A question of a project, to be answered with yes or no.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct DoubtView {
+    /// The id by which it is answered.
+    pub id: DocumentId,
+    /// What it is about.
+    pub kind: DoubtReason,
+    /// The question, in sentences for people.
+    pub question: String,
+    /// The name of the missing text, or of the table that does not count yet.
+    pub name: String,
+    /// The new files that may continue the missing one, the likeliest first, or the table that would be replaced.
+    pub candidates: Vec<DoubtCandidate>,
+}
+
+/// What a project asks about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum DoubtReason {
+    /// Is a new file the next version of a missing one, which has typed fields?
+    MissingFile,
+    /// Does a new table replace the one that has many of its rows? Otherwise both count.
+    SecondExport,
+    /// Should all rows of a deleted table count again, now that its file has changed?
+    DeletedTable,
+}
+
+/// A stored text or table that a doubt is about.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct DoubtCandidate {
+    /// Its id.
+    pub id: DocumentId,
+    /// Its name.
+    pub name: String,
+}
+
+/// The answer to a doubt.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct DoubtAnswer {
+    /// The id of the doubt.
+    pub id: DocumentId,
+    /// Whether the answer to its question is yes.
+    pub yes: bool,
+    /// The new version of a missing file. It may be any text of the project, and is needed unless there is one candidate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub successor: Option<DocumentId>,
+}
+
+/// The response to an answer.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct DoubtAnswered {
+    /// Which typed fields could not be passed on.
+    pub notes: Vec<String>,
+}

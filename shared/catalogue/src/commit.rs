@@ -1,5 +1,6 @@
 //! One atomic change: what it expects of the state, and its steps. Commits are in the log, so the meaning of a step never changes.
 
+use crate::doubts::Unsettled;
 use crate::fields::{is_same_name, named};
 use crate::migrate::{Comparison, is_own_field};
 use crate::records::{File, Folder, Place, Reading, Round, Why};
@@ -33,6 +34,9 @@ pub(crate) enum Lookup {
     Round(u32),
     Folder,
     Withdrawn(Hash),
+    Unsettled(DocumentId),
+    /// Which tables are outside the trash.
+    Tables,
 }
 
 /// Add new steps at the end.
@@ -105,6 +109,18 @@ pub enum Step {
     /// A stored table takes the place of these texts, which go to the trash.
     TrashRows(Vec<DocumentId>),
     Compared(Vec<(DocumentId, Comparison)>),
+    /// An unknown file may continue these texts of the trash. They stay there until somebody has said whether it does.
+    Hold(Vec<DocumentId>),
+    /// Writes the record of a project's doubt, or removes it.
+    Unsettle {
+        id: DocumentId,
+        record: Option<Unsettled>,
+    },
+    /// Lets what has this digest stay out of the project, or count again.
+    Withdraw {
+        digest: Hash,
+        stays_out: bool,
+    },
 }
 
 impl Step {
@@ -126,6 +142,9 @@ impl Step {
             Step::TrashRows(texts) => texts.clone(),
             Step::KeepTrashFor { .. }
             | Step::Compared(_)
+            | Step::Hold(_)
+            | Step::Unsettle { .. }
+            | Step::Withdraw { .. }
             | Step::Round(_)
             | Step::Follow(_)
             | Step::FileRead(_)
@@ -166,6 +185,8 @@ impl Catalogue {
             Lookup::Round(number) => digest(&self.rounds.get(number)),
             Lookup::Folder => digest(&self.settings.folder),
             Lookup::Withdrawn(text) => digest(&self.withdrawn.get(text)),
+            Lookup::Unsettled(id) => digest(&self.unsettled.get(id)),
+            Lookup::Tables => digest(&self.shown_tables()),
         }
     }
 
@@ -253,19 +274,24 @@ impl Catalogue {
             Step::PartRead { text, part, reading } => self.read_part(text, part, reading),
             Step::FileRead(reading) => {
                 trash(self, Why::LeftFile);
-                if let Some(file) = self.files.get_mut(&reading.path) {
-                    *file = File { is_complete: true, ..file_of(&reading) };
-                }
+                self.end_reading(&reading, texts);
             }
             Step::FileMissing(path) => {
                 trash(self, Why::FileMissing);
                 if let Some(file) = self.files.get_mut(&path) {
                     file.is_missing = true;
                 }
+                self.note_missing(&trashed, texts);
+                self.drop_waiting(&path, None, texts);
+                self.forget_empty_file(&path);
             }
             Step::FileReturned(path) => return self.return_file(&path, texts),
             Step::FilesMoved(moves) => {
                 trash(self, Why::Overwritten);
+                for (from, to) in &moves {
+                    self.drop_waiting(from, None, texts);
+                    self.drop_waiting(to, None, texts);
+                }
                 self.move_files(&moves);
             }
             Step::Label { text, labels } => {
@@ -281,6 +307,10 @@ impl Catalogue {
             }
             Step::TrashRows(_) => trash(self, Why::LeftFile),
             Step::Compared(found) => self.record_comparisons(&found, texts),
+            Step::Hold(missing) => self.hold(&missing),
+            Step::Unsettle { id, record } => self.set_unsettled(id, record, texts),
+            Step::Withdraw { digest, stays_out: true } => self.withdrawn.insert(digest, ()),
+            Step::Withdraw { digest, stays_out: false } => _ = self.withdrawn.remove(&digest),
         }
         trashed
     }
@@ -336,7 +366,22 @@ impl Catalogue {
         let source = self.enter(text);
         self.set_place(source, Place::Project { path: reading.path.clone(), part });
         self.source_mut(source).seen_in = Some(reading.mark());
-        self.files.insert(reading.path.clone(), file_of(&reading));
+        self.begin_reading(&reading);
+    }
+
+    pub(crate) fn begin_reading(&mut self, reading: &Reading) {
+        self.files.insert(reading.path.clone(), file_of(reading));
+    }
+
+    fn end_reading(&mut self, reading: &Reading, texts: &mut dyn TextsMut) {
+        self.leave_behind(&reading.path);
+        self.drop_waiting(&reading.path, Some(reading), texts);
+
+        // A table that was admitted while its file was being read has yet to be stored.
+        let is_complete = !self.waiting_in(&reading.path).any(|(_, table)| table.is_admitted);
+        if let Some(file) = self.files.get_mut(&reading.path) {
+            *file = File { is_complete, ..file_of(reading) };
+        }
     }
 
     fn return_file(&mut self, path: &str, texts: &mut dyn TextsMut) -> Vec<DocumentId> {

@@ -1,5 +1,6 @@
 //! What clients ask for, and what they are told.
 
+use crate::doubts::Decision;
 use crate::identity::{Doubt, InDoubt, Intent};
 use crate::migrate::Comparison;
 use crate::records::{Folder, Pupil, Reading, Round, RoundKey, RoundState};
@@ -179,6 +180,11 @@ pub enum Edit {
     /// All texts of the file have been uploaded or adopted.
     FinishFile(Reading),
     RecordComparisons(Vec<(DocumentId, Comparison)>),
+    /// Settles a doubt of the project.
+    Answer {
+        doubt: DocumentId,
+        decision: Decision,
+    },
 }
 
 /// A file of the project has a new path.
@@ -211,6 +217,8 @@ pub struct Report {
     pub round: Option<Round>,
     /// Whether the upload stays out of its project, because a person has deleted that text.
     pub is_withdrawn: bool,
+    /// Why a table of a project was not stored. The room keeps this [doubt](crate::doubts).
+    pub doubt: Option<Doubt>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -247,6 +255,10 @@ pub enum Refusal {
     PeriodTooLong,
     #[error("the table has changed since it was read")]
     TableChanged,
+    #[error("the project has no open question with the id {0}")]
+    NoDoubt(DocumentId),
+    #[error("the new version must be a text of the project, and a table only if the missing one is")]
+    NoSuccessor,
     #[error("{0}")]
     InDoubt(Doubt),
 }

@@ -76,7 +76,7 @@ pub enum Verdict {
 pub struct Doubt {
     /// The name of the new text.
     pub name: String,
-    /// The list is never empty, and has one of each set of copies.
+    /// The list has one of each set of copies. It is empty only if a project's file has changed since its table was deleted.
     pub candidates: Vec<Candidate>,
 }
 
@@ -105,8 +105,10 @@ impl Doubt {
 impl fmt::Display for Doubt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} may be a new version of ", self.name)?;
-        let [Candidate { name, evidence, may_replace, .. }] = &self.candidates[..] else {
-            return write!(f, "any of {} stored texts", self.candidates.len());
+        let Candidate { name, evidence, may_replace, .. } = match &self.candidates[..] {
+            [] => return write!(f, "a table that was deleted"),
+            [only] => only,
+            several => return write!(f, "any of {} stored texts", several.len()),
         };
 
         write!(f, "the stored {name}")?;

@@ -15,6 +15,7 @@
 
 mod commit;
 mod copies;
+pub mod doubts;
 mod edit;
 mod fields;
 pub mod identity;
@@ -46,7 +47,7 @@ pub use records::{
 pub use relations::{CopySet, HandedIn, Identity, Relations, TableOrigin};
 pub use state::{Catalogue, Settings};
 pub use table::Table;
-pub use tables::{Home, StoredTable, TableVersion};
+pub use tables::{Home, Resemblance, StoredTable, TableVersion};
 pub use texts::{IndexKey, Person, Text, Texts, TextsMut};
 
 /// The field that has the name of a hand-in's round.

@@ -27,6 +27,7 @@ pub enum Seen {
 pub struct Difference {
     pub moved: Vec<Move>,
     pub missing: Vec<String>,
+    /// The missing files that are back unchanged.
     pub returned: Vec<String>,
     /// The files to upload. Each is followed by [`Edit::FinishFile`].
     pub unread: Vec<Reading>,
@@ -70,7 +71,10 @@ impl Listing {
         for (path, file) in &files {
             match self.get(path) {
                 None if !file.is_missing => difference.missing.push(path.clone()),
-                Some(Seen::Content(_)) if file.is_missing => difference.returned.push(path.clone()),
+                // Other content may be another file. The planner decides that when it is uploaded.
+                Some(Seen::Content(content)) if file.is_missing && file.content == Some(content) => {
+                    difference.returned.push(path.clone());
+                }
                 _ => {}
             }
         }

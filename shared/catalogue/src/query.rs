@@ -1,5 +1,6 @@
 //! What clients can read of the catalogue, beyond the lists of texts and fields.
 
+use crate::doubts::OpenDoubts;
 use crate::fields::named;
 use crate::records::{File, Folder, Place, Pupil, Round, Why};
 use crate::{AUTHOR, BATCH_MAX, Catalogue, Texts};
@@ -33,6 +34,8 @@ pub enum Query {
     Labels(DocumentId),
     /// The earlier versions of a current text that are not in the trash.
     EarlierVersions(DocumentId),
+    /// What the project has to ask.
+    Doubts,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -48,6 +51,7 @@ pub enum Answer {
     },
     Texts(Vec<DocumentId>),
     Labels(Option<Bytes>),
+    Doubts(OpenDoubts),
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -100,6 +104,7 @@ impl Catalogue {
                     has_more: later.next().is_some(),
                 }
             }
+            Query::Doubts => Answer::Doubts(self.open_doubts(texts)),
             Query::Labels(text) => Answer::Labels(self.labels_of(*text).cloned()),
             Query::EarlierVersions(text) => {
                 let mut versions = self.versions_of(*text);

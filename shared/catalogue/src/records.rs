@@ -68,7 +68,8 @@ pub enum Place {
 }
 
 impl Place {
-    pub(crate) fn path(&self) -> Option<&str> {
+    /// The path of its file in the project.
+    pub fn path(&self) -> Option<&str> {
         match self {
             Place::Project { path, .. } => Some(path),
             Place::Loose | Place::File(_) | Place::HandIn { .. } => None,

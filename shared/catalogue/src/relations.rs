@@ -42,6 +42,10 @@ pub struct Identity {
     pub copies: Option<CopySet>,
     pub table: Option<TableOrigin>,
     pub hand_in: Option<HandedIn>,
+    /// Whether a project keeps it equal to a file.
+    pub is_in_project: bool,
+    /// The names of the project's tables that have many of this one's rows, and do not count yet.
+    pub waiting_tables: Vec<String>,
 }
 
 /// Where a text was handed in.
@@ -65,6 +69,11 @@ impl Catalogue {
             identity.replaced_by = self.current_version(text).filter(|current| *current != text);
             if let Place::HandIn { round, .. } = self.sources[&entry.source].place {
                 identity.hand_in = Some(HandedIn { round, pupil: entry.source.0 });
+            }
+            identity.is_in_project = self.place_of(text).path().is_some();
+            if entry.table.is_some() {
+                let beside = self.waiting_tables().filter(|(_, table)| table.rival == Some(text));
+                identity.waiting_tables = beside.map(|(_, table)| table.name.clone()).collect();
             }
         }
         (identity != Identity::default()).then_some(identity)

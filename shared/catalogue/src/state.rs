@@ -1,5 +1,6 @@
 //! The catalogue's tables, and the operations that keep them consistent with each other and with the texts.
 
+use crate::doubts::Unsettled;
 use crate::migrate::{Conversion, is_own_field};
 use crate::records::{Entry, File, Folder, Place, Pupil, Round, Source, SourceId, Why};
 use crate::{
@@ -27,6 +28,8 @@ pub struct Catalogue {
     pub relations: Table<DocumentId, Relations>,
     /// The digests of the texts and tables that people have deleted from the project.
     pub withdrawn: Table<Hash, ()>,
+    /// The [doubts](crate::doubts) of the project.
+    pub unsettled: Table<DocumentId, Unsettled>,
     /// The entries that are tables.
     #[serde(skip)]
     pub(crate) tables: BTreeSet<DocumentId>,
@@ -86,6 +89,7 @@ impl Catalogue {
         let Settings { trash_days, folder, .. } = &self.settings;
         self.entries.is_empty()
             && self.withdrawn.is_empty()
+            && self.unsettled.is_empty()
             && self.rounds.is_empty()
             && folder.is_none()
             && *trash_days == TRASH_DAYS_DEFAULT
@@ -169,6 +173,10 @@ impl Catalogue {
         self.places_from(first_part(path), |place| place.path() == Some(path))
     }
 
+    pub(crate) fn sources_of_project(&self) -> Vec<SourceId> {
+        self.places_from(first_part(""), |place| place.path().is_some())
+    }
+
     /// Whether one of a file's parts starts with `prefix`.
     pub(crate) fn has_part_with(&self, file: &str, prefix: &str) -> bool {
         let first = Place::Project { path: file.to_owned(), part: prefix.to_owned() };
@@ -195,19 +203,22 @@ impl Catalogue {
     pub fn expired(&self, now: Time) -> Vec<DocumentId> {
         let period = self.trash_period();
         let expired = self.trash.iter().take_while(|(since, _)| now.since(*since) >= period);
-        expired.map(|(_, text)| *text).take(BATCH_MAX).collect()
+        expired.map(|(_, text)| *text).filter(|text| !self.is_held(*text)).take(BATCH_MAX).collect()
     }
 
     /// Whether the text may be erased when the voters have run out of space.
     pub fn is_expendable(&self, text: DocumentId) -> bool {
-        self.why_trashed(text).is_some() || self.place_of(text).path().is_some() && !self.is_current(text)
+        if self.why_trashed(text).is_some() {
+            return !self.is_held(text);
+        }
+        self.place_of(text).path().is_some() && !self.is_current(text)
     }
 
     /// The texts that may make way, oldest first: those of the trash, and the earlier versions of a project.
     fn expendable_by_age(&self, texts: &dyn Texts) -> impl Iterator<Item = DocumentId> {
         let versions = std::iter::once_with(move || {
             let mut versions = BTreeSet::new();
-            for source in self.places_from(first_part(""), |place| place.path().is_some()) {
+            for source in self.sources_of_project() {
                 let mut earlier = self.live_versions(&self.sources[&source]);
                 earlier.pop();
                 earlier.retain(|text| !texts.is_in_use(*text));
@@ -215,7 +226,7 @@ impl Catalogue {
             }
             versions
         });
-        self.trash.iter().copied().chain(versions.flatten()).map(|(_, id)| id)
+        self.trash.iter().copied().chain(versions.flatten()).map(|(_, id)| id).filter(|id| !self.is_held(*id))
     }
 
     /// Whether erasing expendable texts can free this many bytes.
@@ -229,7 +240,8 @@ impl Catalogue {
 
     /// Expendable texts of about this size. Earlier versions go only once the trash is empty.
     pub fn expendable(&self, texts: &dyn Texts, bytes: u64) -> Vec<DocumentId> {
-        let limit = if self.trash.is_empty() { BATCH_MAX } else { self.trash.len().min(BATCH_MAX) };
+        let in_trash = self.trash.iter().filter(|(_, text)| !self.is_held(*text)).take(BATCH_MAX).count();
+        let limit = if in_trash == 0 { BATCH_MAX } else { in_trash };
         let mut chosen = Vec::new();
         let mut freed = 0;
         for id in self.expendable_by_age(texts).take(limit) {
@@ -294,12 +306,16 @@ impl Catalogue {
     }
 
     pub(crate) fn set_place(&mut self, source: SourceId, place: Place) {
-        let former = self.swap_place(source, place);
+        if let Some(path) = self.swap_place(source, place).path() {
+            self.forget_empty_file(path);
+        }
+    }
 
-        // A path is a user's words, which must not outlast the file's texts.
-        let Some(path) = former.path() else { return };
+    /// A path is a user's words, which must not outlast the file's texts and its waiting tables.
+    pub(crate) fn forget_empty_file(&mut self, path: &str) {
         let next = self.places.range((first_part(path), SourceId::default())..).next();
-        if next.is_none_or(|(place, _)| place.path() != Some(path)) {
+        if next.is_none_or(|(place, _)| place.path() != Some(path)) && self.waiting_in(path).next().is_none()
+        {
             self.files.remove(&path.to_owned());
         }
     }
@@ -357,6 +373,8 @@ impl Catalogue {
             self.read_again(text);
         }
 
+        self.release_waiting(text);
+        self.unsettled.remove(&text);
         self.relations.remove(&text);
         let Some(Entry { source, trashed, table, .. }) = self.entries.remove(&text) else { return };
         self.transcripts.remove(&text);
@@ -381,6 +399,7 @@ impl Catalogue {
         if self.why_trashed(text).is_none() {
             self.entry_mut(text).trashed = Some((at, why));
             self.trash.insert((at, text));
+            self.release_waiting(text);
             texts.hide(text);
         }
     }
@@ -389,6 +408,7 @@ impl Catalogue {
     pub(crate) fn take_from_trash(&mut self, text: DocumentId, texts: &mut dyn TextsMut) {
         if let Some((since, _)) = self.entry_mut(text).trashed.take() {
             self.trash.remove(&(since, text));
+            self.unsettled.remove(&text);
             texts.show(text);
         }
     }

@@ -39,19 +39,39 @@ pub enum Home {
     File {
         /// The digest of its absolute path, if that is known.
         file: Option<Hash>,
-        /// The tables with which it was compared. Its commit fails when another one with its name or its file has appeared.
+        /// The tables with which it was compared. Its commit fails when a rival has appeared since.
         compared: Vec<DocumentId>,
+        /// Whether any table with the same rows is a rival, and not only one with its name or its file.
+        asks_about_rows: bool,
     },
     Project {
         reading: Reading,
         part: String,
+        /// It matters only if the table is new.
+        resemblance: Resemblance,
     },
+}
+
+/// What the blocks of a room's tables say about a new table of its project.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Resemblance {
+    /// The tables outside the trash with which it was compared.
+    pub compared: Vec<DocumentId>,
+    /// The table that has many of its rows. It may be in the trash.
+    pub table: Option<DocumentId>,
+    /// The tables in the trash whose rows have typed fields, or cannot be read.
+    pub with_typed_rows: Vec<DocumentId>,
 }
 
 impl Catalogue {
     /// Includes those in the trash.
     pub fn tables(&self) -> impl Iterator<Item = DocumentId> {
         self.tables.iter().copied()
+    }
+
+    /// The tables outside the trash.
+    pub(crate) fn shown_tables(&self) -> Vec<DocumentId> {
+        self.tables().filter(|table| self.why_trashed(*table).is_none()).collect()
     }
 
     pub fn table(&self, id: DocumentId) -> Option<&StoredTable> {
@@ -73,7 +93,11 @@ impl Catalogue {
 
     /// What large deletions have taken of a table since its blocks were written. Small ones are among its edits.
     pub fn deleted_sets(&self, table: DocumentId) -> impl Iterator<Item = &RowSet> {
-        self.relations.get(&table).into_iter().flat_map(|relations| &relations.deleted_rows).map(|(_, set)| set)
+        self.relations
+            .get(&table)
+            .into_iter()
+            .flat_map(|relations| &relations.deleted_rows)
+            .map(|(_, set)| set)
     }
 
     /// The rows that were deleted since the table's blocks were written. Two deletions may have named the same one.
@@ -113,7 +137,9 @@ impl Catalogue {
         for row in edits.map(|(row, _)| *row).collect::<Vec<_>>() {
             self.row_edits.remove(&row);
         }
-        self.change_relations(table, &|relations| relations.deleted_rows.retain(|(stamp, _)| *stamp > folded));
+        self.change_relations(table, &|relations| {
+            relations.deleted_rows.retain(|(stamp, _)| *stamp > folded)
+        });
     }
 
     /// Gives a text the blocks of a table, and erases those that it had.

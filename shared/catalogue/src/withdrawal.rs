@@ -17,6 +17,11 @@ pub(crate) fn digest_of_table(file: Hash, part: &str) -> Hash {
     Hash::of(&codec::encode(1, &(file, part)))
 }
 
+/// The digests of a deleted table's rows go with it. This one lets the project ask before a changed file brings those rows back.
+pub(crate) fn digest_of_place(path: &str, part: &str) -> Hash {
+    Hash::of(&codec::encode(2, &(path, part)))
+}
+
 impl Catalogue {
     /// Must be called before a text or a table is deleted.
     pub fn withdraw(&mut self, text: &Text<'_>) {
@@ -26,11 +31,16 @@ impl Catalogue {
             return;
         }
 
-        let digest = match self.table(text.id) {
-            None => Some(digest_of_text(text, place)),
-            Some(_) => self.files.get(path).and_then(|file| Some(digest_of_table(file.content?, part))),
-        };
-        if let Some(digest) = digest {
+        let mut digests = Vec::new();
+        if let Some(table) = self.table(text.id) {
+            digests.extend(self.files.get(path).and_then(|file| Some(digest_of_table(file.content?, part))));
+            if table.record.rows > 0 {
+                digests.push(digest_of_place(path, part));
+            }
+        } else {
+            digests.push(digest_of_text(text, place));
+        }
+        for digest in digests {
             self.withdrawn.insert(digest, ());
         }
     }

@@ -43,9 +43,6 @@ fn has_added(text: &Document, person: &str) -> bool {
     text.by.as_ref().is_some_and(|by| by.name.starts_with(person))
 }
 
-/// The name under which `wordraft open --project` adds the files of its folder.
-pub const FOLDER: &str = catalogue::FOLDER;
-
 /// The field that names a text's author.
 pub const AUTHOR: &str = catalogue::AUTHOR;
 

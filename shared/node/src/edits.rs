@@ -217,6 +217,7 @@ impl Work<'_, '_> {
         let Wish::Upload(new, upload) = &self.pending.wish else { return None };
         if let Placement::Table(version) = &upload.placement
             && !report.is_withdrawn
+            && report.doubt.is_none()
         {
             return Some(self.table_version(new, version));
         }

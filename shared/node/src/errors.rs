@@ -129,6 +129,8 @@ pub(super) fn refused(refusal: Refusal) -> RequestError {
         Refusal::FilesChanged => (ErrorCode::Conflict, "compare them with the folder again"),
         Refusal::TableChanged => (ErrorCode::Conflict, "try again"),
         Refusal::InDoubt(_) => (ErrorCode::Conflict, "replace that, or keep both"),
+        Refusal::NoDoubt(_) => (ErrorCode::NotFound, "`wordraft documents doubts` lists the open ones"),
+        Refusal::NoSuccessor => (ErrorCode::BadRequest, "name one of the files that the question lists"),
         Refusal::PeriodTooLong => (ErrorCode::BadRequest, "choose a shorter time"),
     };
     failure(code, refusal.to_string(), hint)

@@ -34,7 +34,9 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
         Command::DeleteDocument { id }
         | Command::DeleteDocumentOnly { id }
         | Command::RenameDocument { id, .. } => document(id),
-        Command::DeleteTexts { ids, rows, .. } => ids.iter().chain(rows.iter().map(|set| &set.table)).try_for_each(document),
+        Command::DeleteTexts { ids, rows, .. } => {
+            ids.iter().chain(rows.iter().map(|set| &set.table)).try_for_each(document)
+        }
         Command::SetFields { texts, .. } => texts.keys().try_for_each(document),
         Command::Commit { uploaded, commit, .. } => {
             let new = uploaded.as_deref().and_then(Uploaded::new_text);

@@ -261,6 +261,7 @@ fn keep_each_once(
     let warning =
         |label| format!("rows may be missing from {label}: its import was interrupted. Add the file again");
     let mut warnings: Vec<String> = incomplete.into_iter().map(warning).collect();
+    warnings.extend(waiting_tables(rows, catalogue));
     if versions > 0 {
         warnings.push(format!("left out: {}", counted(versions as u64, "earlier version")));
     }
@@ -269,6 +270,23 @@ fn keep_each_once(
             "left out: {} with the same name and content as another",
             counted(copies as u64, "text")
         ));
+    }
+    warnings
+}
+
+/// A warning for each table of the project that waits beside one with chosen `rows`.
+fn waiting_tables(rows: &[bool], catalogue: &Catalogue) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (number, table) in catalogue.tables.stored.iter().enumerate() {
+        let Some(identity) = catalogue.identities.0.get(&table.text.id) else { continue };
+        for name in &identity.waiting_tables {
+            if rows[catalogue.tables.rows.slots_of_table(number)].contains(&true) {
+                warnings.push(format!(
+                    "{name} does not count yet, because it may be a new version of {}. The project's page and terminal ask about that",
+                    table.text.name
+                ));
+            }
+        }
     }
     warnings
 }

@@ -3,6 +3,7 @@
 //! A version is planned from the table as it was read, and its commit names that. If another one came first, it is planned again.
 
 mod changes;
+mod doubts;
 mod events;
 mod fitting;
 mod import;
@@ -12,6 +13,7 @@ mod trash;
 mod writing;
 
 pub use changes::{describe_rows, make_current, needs_tidying, tidy};
+pub use doubts::answer_doubt;
 pub use import::{FromDownload, Import, Imported, NewTable};
 pub use loading::{ColumnCache, Listing};
 pub use trash::{change_trash, trashed_rows};
@@ -22,7 +24,6 @@ use crate::{Cluster, ServiceResult, request_error};
 use base::ids::{DocumentId, Hash};
 use base::time::{Duration, Time};
 use bytes::Bytes;
-use catalogue::Place;
 use catalogue::migrate::Comparison;
 use node::api::{ErrorCode, ListedTable, RequestError};
 use node::state_machine::{BlockRef, Document};
@@ -41,7 +42,8 @@ pub struct Tables {
     pub rows: Arc<RowList>,
     /// Those of whose columns a block cannot be read now.
     pub unreadable: Vec<Document>,
-    trashed: Vec<(DocumentId, Place)>,
+    /// Their columns are read only when a project has a new table.
+    trashed: Vec<ListedTable>,
     /// The comparison of old tables that this reader has made, and that the room has yet to [record](crate::migrate).
     pub(crate) comparisons: Vec<(DocumentId, Comparison)>,
     /// The stamp of the latest edit that `rows` has.

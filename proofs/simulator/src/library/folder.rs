@@ -2,8 +2,9 @@
 
 use super::model::{Model, Source, Version};
 use super::steps::Step;
-use base::ids::Hash;
+use base::ids::{DocumentId, Hash};
 use base::rng::Rng;
+use catalogue::doubts::{Decision, OpenDoubt};
 use catalogue::project::{Listing, Seen};
 use node::identities::Identities;
 use node::state_machine::Document;
@@ -19,6 +20,8 @@ pub struct Folder {
     created: u32,
     /// A disk has been full, so the trash promises nothing.
     pub forgets_missing: bool,
+    /// The source of each text that the project has sent. With these, its owner answers the room's doubts.
+    pub sent: BTreeMap<DocumentId, Source>,
 }
 
 impl Folder {
@@ -26,7 +29,7 @@ impl Folder {
     pub fn change(&mut self, model: &mut Model, rng: &mut Rng) -> Vec<Step> {
         let [path, other] = [(); 2].map(|()| PATHS[rng.below(PATHS.len() as u64) as usize]);
         let Some(version) = self.files.get(path).copied() else { return self.fill(path, model, rng) };
-        match rng.below(6) {
+        match rng.below(7) {
             0 | 1 => _ = self.files.insert(path, model.write(version.source)),
             2 | 3 if !self.away.contains_key(other) => {
                 self.files.remove(path);
@@ -38,26 +41,40 @@ impl Folder {
             4 if self.files.len() > 1 => {
                 self.files.remove(path);
                 self.away.insert(path, version);
-                model.set_present(version.source, false);
-                if self.forgets_missing {
-                    model.may_be_erased(version.source);
-                }
+                self.leave(version.source, model);
+            }
+            5 if !self.files.contains_key(other) && !self.away.contains_key(other) => {
+                self.files.remove(path);
+                self.leave(version.source, model);
+                model.set_in_doubt(version.source, true);
+                self.files.insert(other, model.write(version.source));
             }
             _ => return vec![Step::FindFile(version)],
         }
         vec![Step::Compare]
     }
 
-    /// A file returns, perhaps edited, or a person erases its text, or a new file is created.
+    /// The text of a file is about to go to the trash.
+    fn leave(&self, source: Source, model: &mut Model) {
+        model.set_present(source, false);
+        if self.forgets_missing {
+            model.may_be_erased(source);
+        }
+    }
+
+    /// A file returns, perhaps edited, or a person erases its text, or a new file is created, perhaps in place of a missing one.
     fn fill(&mut self, path: &'static str, model: &mut Model, rng: &mut Rng) -> Vec<Step> {
-        let version = match (self.away.remove(path), rng.below(4)) {
+        let version = match (self.away.remove(path), rng.below(5)) {
             (Some(version), 0) => {
                 model.may_be_erased(version.source);
                 return vec![Step::FindInTrash(path)];
             }
-            (Some(version), 1) => model.write(version.source),
-            (Some(version), _) => version,
-            (None, _) => {
+            (Some(version), 1) => {
+                model.set_in_doubt(version.source, true);
+                model.write(version.source)
+            }
+            (Some(version), 2 | 3) => version,
+            _ => {
                 self.created += 1;
                 model.write(Source::File(self.created))
             }
@@ -66,8 +83,12 @@ impl Folder {
         vec![Step::Compare]
     }
 
-    pub fn missing(&self) -> impl Iterator<Item = Source> {
-        self.away.values().map(|version| version.source)
+    /// The owner knows which file is which.
+    pub fn decide(&self, doubt: &OpenDoubt) -> Decision {
+        let source = self.sent.get(&doubt.id);
+        let successor =
+            doubt.candidates.iter().find(|(id, _)| source.is_some() && self.sent.get(id) == source);
+        successor.map_or(Decision::No, |(id, _)| Decision::Yes(Some(*id)))
     }
 
     pub fn listing(&self) -> Listing {

@@ -197,7 +197,7 @@ impl Library {
 
     pub fn disk_filled(&mut self) {
         self.may_evict = true;
-        self.folder.missing().for_each(|source| self.model.may_be_erased(source));
+        self.model.trash_may_be_erased();
         self.folder.forgets_missing = true;
     }
 

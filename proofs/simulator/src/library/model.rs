@@ -55,6 +55,8 @@ pub struct Known {
     is_marked: bool,
     /// Whether one of its versions certainly counts.
     is_present: bool,
+    /// Whether its file has another content or path, and nobody has yet told the room that it is the same source.
+    is_in_doubt: bool,
     /// A restore has undone some of its history, so the room can only guess which file is which.
     is_uncertain: bool,
     /// Grows whenever the model demands less of it.
@@ -95,6 +97,12 @@ impl Model {
         self.sources.get(&source).is_some_and(|known| known.is_marked)
     }
 
+    /// Until the project's doubts have been answered, the source may count without its mark.
+    pub fn set_in_doubt(&mut self, source: Source, is_in_doubt: bool) {
+        self.known(source).is_in_doubt = is_in_doubt;
+        self.known(source).revision += u32::from(is_in_doubt);
+    }
+
     pub fn set_present(&mut self, source: Source, is_present: bool) {
         self.known(source).is_present = is_present;
         self.known(source).revision += u32::from(!is_present);
@@ -106,6 +114,18 @@ impl Model {
         known.stored.clear();
         known.is_marked = false;
         known.revision += 1;
+    }
+
+    /// A full disk may make the leader erase the files whose texts are in the trash.
+    pub fn trash_may_be_erased(&mut self) {
+        let is_trashed = |(source, known): &(&Source, &Known)| {
+            matches!(source, Source::File(_)) && (!known.is_present || known.is_in_doubt)
+        };
+        let trashed: Vec<Source> =
+            self.sources.iter().filter(is_trashed).map(|(source, _)| *source).collect();
+        for source in trashed {
+            self.may_be_erased(source);
+        }
     }
 
     pub fn version_of(&self, text: &Document) -> Option<Version> {
@@ -129,7 +149,7 @@ impl Model {
             let Some(Version { source, number }) = self.version_of(text) else { continue };
             let mark = fields.get(&text.id).and_then(|fields| fields.get(MARK));
 
-            // A restore can bring back a file that was erased, and a later one may then take its path.
+            // A restore can bring back a file as it was before it left. A later file at its path then looks like an edit.
             let is_uncertain = |(known, state): (&Source, &Known)| {
                 state.is_uncertain && (*known == source || Some(&known.to_string()) == mark)
             };
@@ -154,7 +174,7 @@ impl Model {
                 [(number, _)] if *number < latest => {
                     return Err(format!("a read has counted draft {number} of {source} instead of {latest}"));
                 }
-                [(_, false)] if promised.is_some_and(|then| then.is_marked) => {
+                [(_, false)] if promised.is_some_and(|then| then.is_marked && !then.is_in_doubt) => {
                     return Err(format!("{source} has lost its typed field"));
                 }
                 _ => {}

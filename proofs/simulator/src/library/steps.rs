@@ -33,6 +33,8 @@ pub enum Step {
     /// Compares the folder with the room's files.
     Compare,
     Edit(Edit),
+    /// Lists the project's doubts, to answer them.
+    FindDoubts,
     /// Looks for a file's text, to type a field.
     FindFile(Version),
     Mark(DocumentId, Source),
@@ -130,7 +132,9 @@ impl Step {
                 let options = JobOptions { mode: Mode::Whitespace, top: 1, verify: 1 };
                 Request::SubmitJob { job: Some(*job), documents: vec![*id], options, kind: JobKind::Words }
             }
-            Step::DeleteReport(id) => Request::DeleteTexts { ids: vec![*id], rows: Vec::new(), keeps_results: true },
+            Step::DeleteReport(id) => {
+                Request::DeleteTexts { ids: vec![*id], rows: Vec::new(), keeps_results: true }
+            }
             Step::OpenRound => edit(Edit::OpenRound { name: "week 1".to_owned(), key: RoundKey(1) }),
             Step::Read(promises) => {
                 *promises = model.promises();
@@ -138,6 +142,7 @@ impl Step {
             }
             Step::Compare => Request::ReadCatalogue { query: Query::Files { after: None } },
             Step::Edit(change) => edit(change.clone()),
+            Step::FindDoubts => Request::ReadCatalogue { query: Query::Doubts },
             Step::FindFile(_) => Request::ListTexts,
             Step::Mark(text, source) => Request::SetFields { texts: [(*text, mark(*source))].into() },
             Step::FindInTrash(_) => Request::ReadCatalogue { query: Query::Trash { after: None } },
@@ -186,6 +191,13 @@ impl Library {
             (Step::Compare, Reply::Catalogue(Answer::Files { files, .. })) => {
                 return Ok(self.pass(&files.into_iter().collect()));
             }
+            (Step::FindDoubts, Reply::Catalogue(Answer::Doubts(open))) => {
+                if let Some(doubt) = open.doubts.first() {
+                    let answer = Edit::Answer { doubt: doubt.id, decision: self.folder.decide(doubt) };
+                    return Ok(vec![Step::Edit(answer), Step::FindDoubts]);
+                }
+                self.folder.files.values().for_each(|version| self.model.set_in_doubt(version.source, false));
+            }
             (Step::FindFile(version), Reply::Texts { documents, identities, .. }) => {
                 let text = documents.iter().find(|text| {
                     self.model.version_of(text) == Some(version) && !identities.is_earlier(text.id)
@@ -221,12 +233,15 @@ impl Library {
                 Placement::Project { reading: reading.clone(), part: String::new() },
                 Fields::new(),
             );
-            steps.push(Step::Upload { version, name, id: DocumentId::random(&mut self.rng), details });
+            let id = DocumentId::random(&mut self.rng);
+            self.folder.sent.insert(id, version.source);
+            steps.push(Step::Upload { version, name, id, details });
             steps.push(Step::Edit(Edit::FinishFile(reading)));
         }
 
         if steps.is_empty() {
             self.folder.files.values().for_each(|version| self.model.set_present(version.source, true));
+            steps.push(Step::FindDoubts);
         } else {
             steps.push(Step::Compare);
         }

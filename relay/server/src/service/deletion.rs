@@ -53,12 +53,18 @@ impl NodeHandle {
         self.delete_with_rows(ids, Vec::new(), keeps_results).await
     }
 
-    async fn delete_with_rows(&self, ids: Vec<DocumentId>, rows: Vec<RowSet>, keeps_results: bool) -> ServiceResult<()> {
+    async fn delete_with_rows(
+        &self,
+        ids: Vec<DocumentId>,
+        rows: Vec<RowSet>,
+        keeps_results: bool,
+    ) -> ServiceResult<()> {
         if ids.is_empty() && rows.is_empty() {
             return Ok(());
         }
 
-        let doomed: BTreeSet<DocumentId> = ids.iter().copied().chain(rows.iter().map(|set| set.table)).collect();
+        let doomed: BTreeSet<DocumentId> =
+            ids.iter().copied().chain(rows.iter().map(|set| set.table)).collect();
         let request = Request::DeleteTexts { ids, rows, keeps_results };
         let delete = async || self.request(request.clone()).await.map(drop);
         let conflict = match delete().await {

@@ -5,6 +5,7 @@ use crate::driver::NodeHandle;
 use crate::long_work;
 use api::OtherVersions;
 use base::ids::DocumentId;
+use catalogue::doubts::Decision;
 use catalogue::{Answer, BATCH_MAX, Edit, Query, Report, Rights, TrashPage};
 use node::api::{ErrorCode, Reply, Request};
 use node::state_machine::JobState;
@@ -65,6 +66,15 @@ impl NodeHandle {
         let catalogue = self.catalogue().await?;
         long_work::run_async(tables::change_trash(self, &self.columns(), &catalogue.tables, ids, restores))
             .await
+    }
+
+    /// See [`tables::answer_doubt`].
+    pub(crate) async fn answer_doubt(
+        &self,
+        doubt: DocumentId,
+        decision: Decision,
+    ) -> ServiceResult<Vec<String>> {
+        long_work::run_async(tables::answer_doubt(self, &self.columns(), doubt, decision)).await
     }
 
     /// Lets texts replace their namesakes, or restores earlier versions.

@@ -5,6 +5,7 @@ use super::doubts::{self, Answer, Purpose};
 use super::failure::Failure;
 use super::fields::{Fields, Place};
 use super::output::{Output, printable};
+use super::project::doubts::{self as project_doubts, YesOrNo};
 use super::reading::{Reading, check_refused, left_out};
 use super::shared_options::print_warnings;
 use super::size::{counted, thousands};
@@ -95,6 +96,18 @@ enum Command {
         #[arg(long)]
         keep_results: bool,
     },
+    /// List what a project could not decide by itself, such as whether a new file continues a missing one
+    Doubts,
+    /// Answer one of those doubts
+    Answer {
+        /// Its id, as `documents doubts` shows it
+        id: DocumentId,
+        /// The answer to its question
+        reply: YesOrNo,
+        /// The new version of a missing file, if several files are new: its name or id
+        #[arg(long, value_name = "TEXT")]
+        successor: Option<String>,
+    },
 }
 
 // How files become stored texts. A doc comment here would replace the command's description.
@@ -167,6 +180,10 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         Command::Rename { which, name } => rename(&client, &which, name, output).await,
         Command::Rm { which, keep_results } => {
             remove(&client, &Deletion { documents: which, keep_results }, output).await
+        }
+        Command::Doubts => project_doubts::list(&client, output).await,
+        Command::Answer { id, reply, successor } => {
+            project_doubts::answer(&client, id, reply, successor.as_deref(), output).await
         }
     }
 }

@@ -18,7 +18,12 @@ use tokio::sync::mpsc;
 const PIECES_WAITING: usize = 8;
 
 /// Concurrent uploads. Small ones mostly wait for disks.
-pub const UPLOADS_AT_ONCE: usize = 8;
+const UPLOADS_AT_ONCE: usize = 8;
+
+/// How many files are sent together. A table that is kept is compared with those that are stored already, so it goes alone.
+pub fn at_once(reading: &Reading, keep: bool) -> usize {
+    if keep && reading.has_rows() { 1 } else { UPLOADS_AT_ONCE }
+}
 
 /// Sends a file to the relay.
 pub trait Sending: AsyncFn(&Input, Upload<'_>) -> Result<AddedFile, api::Error> {}
@@ -65,9 +70,8 @@ pub async fn all(
     let texts = inputs.iter().zip(names).take_while(|_| failure.get().is_none());
     let uploads = texts.map(|(input, name)| one(&send, input, name, reading, keep, &bar));
 
-    // A table is compared with those that are stored already.
-    let at_once = if keep && reading.has_rows() { 1 } else { UPLOADS_AT_ONCE };
-    let mut uploads = std::pin::pin!(futures_util::stream::iter(uploads).buffered(at_once).enumerate());
+    let mut uploads =
+        std::pin::pin!(futures_util::stream::iter(uploads).buffered(at_once(reading, keep)).enumerate());
 
     let mut unsent = Unsent::default();
     let mut remarks = Vec::new();

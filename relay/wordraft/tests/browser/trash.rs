@@ -4,7 +4,7 @@ use crate::lab::shows;
 use reqwest::Method;
 use serde_json::json;
 use testkit::cluster::TIMEOUT;
-use testkit::{Answer, Browser, TestRelay};
+use testkit::{Answer, Browser, TestRelay, until};
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
@@ -45,4 +45,63 @@ async fn the_trash_is_listed_restored_and_emptied_on_the_page() {
     assert_eq!(room.get("trash").await.unwrap().json()["total"], 0);
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn the_page_answers_a_projects_doubts_and_restores_and_deletes_its_texts() {
+    let relay = TestRelay::start(1).await;
+    let room = relay.room();
+    let upload = async |name: &str, options: &str, text: &str| {
+        let digest = base::ids::Hash::of(text.as_bytes());
+        let path = format!("documents?name={name}&replace=project&reading={digest}.{digest}{options}");
+        room.post(&path, text.to_owned()).await.unwrap()
+    };
+    upload("draft.txt", "", "herring all winter").await.ok();
+    let grade = json!({"grade": "A"});
+    Answer::of(
+        room.request(Method::PATCH, "documents")
+            .json(&json!({"texts": [{"text": "draft.txt", "fields": grade}]})),
+    )
+    .await
+    .unwrap()
+    .ok();
+    let change = json!({"missing": ["draft.txt"]});
+    Answer::of(room.request(Method::PATCH, "project").json(&change)).await.unwrap().ok();
+    upload("final.txt", "", "herring all winter, the end").await.ok();
+
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+    shows(&tab, "#project-doubts", "Is final.txt its new version?").await;
+
+    let rows = "text\none\ntwo\nthree\nfour\n";
+    upload("monday.csv", "&column=text&rows=true", rows).await.ok();
+    assert_eq!(upload("friday.csv", "&column=text&rows=true", &format!("{rows}five\n")).await.status, 409);
+    shows(&tab, "#project-doubts", "Does it replace monday.csv?").await;
+    tab.has_no_barriers("project-doubts").await;
+
+    for label in ["Keep both", "Yes, pass on the fields"] {
+        let button = format!(
+            "[...document.querySelectorAll('#project-doubts button')].find(it => it.textContent == '{label}')"
+        );
+        tab.until(&format!("{button}?.disabled === false"), TIMEOUT).await;
+        tab.run(&format!("{button}.click()")).await;
+        tab.until(&format!("!{button}"), TIMEOUT).await;
+    }
+    let texts = async || room.get("documents?documents=grade=A&copies=false").await.unwrap().json();
+    let current = texts().await["documents"][0].clone();
+    assert_eq!((&current["name"], &current["fields"]), (&json!("final.txt"), &grade));
+
+    // The draft is now an earlier version of a project's text.
+    tab.click(&format!("#text-{}", current["id"].as_str().unwrap())).await;
+    tab.click(".version .restore").await;
+    shows(&tab, "#documents", "draft.txt").await;
+    tab.click("#documents .name[title='draft.txt']").await;
+    tab.click("[aria-label='Delete draft.txt']").await;
+    until("the deletion", TIMEOUT, async || {
+        let texts = texts().await;
+        if texts["documents"].is_null() { Ok(()) } else { Err(texts.to_string()) }
+    })
+    .await;
 }

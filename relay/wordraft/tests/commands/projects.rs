@@ -54,6 +54,23 @@ impl Folder<'_> {
         self.json(&[&["trash"], arguments, &["--room", self.name]].concat()).await
     }
 
+    /// Waits for the project's only doubt, and answers it.
+    async fn answer(&self, kind: &str, reply: &[&str]) {
+        let id = until("a doubt", TIMEOUT, async || {
+            let list = self.json(&["documents", "doubts", "--room", self.name]).await?;
+            let is_expected = list["total"] == 1 && list["doubts"][0]["kind"] == kind;
+            if is_expected { Ok(list["doubts"][0]["id"].clone()) } else { Err(list.to_string()) }
+        })
+        .await;
+        let command = ["documents", "answer", "--room", self.name, id.as_str().unwrap()];
+        self.json(&[&command, reply].concat()).await.unwrap();
+    }
+
+    async fn open_tables(&self) -> Process {
+        let open = ["open", "--no-browser", "--project", self.name, "--column=text", "--rows"];
+        self.user.start(&open, "Ctrl-C").await
+    }
+
     async fn see_texts(&self, expected: Value) {
         until("the folder's texts", TIMEOUT, async || {
             let texts = self.texts().await?;
@@ -122,7 +139,7 @@ async fn a_project_follows_its_folder_and_keeps_the_fields() {
 
     fs::remove_dir(&folder).unwrap();
     fs::rename(&away, &folder).unwrap();
-    letters.write("deleted.txt", "it is back");
+    letters.write("deleted.txt", "deleted");
     let _second = letters.open().await;
     let all = json!([["letters/deleted.txt", {"mark": "deleted"}], kept[0], kept[1]]);
     assert_eq!(letters.texts().await.unwrap(), all);
@@ -335,8 +352,7 @@ async fn a_deleted_row_and_a_deleted_table_stay_out_while_their_files_have_them(
     let table = "id,text\nP1,first\nP2,withdrawn\n";
     folder.write("a.csv", table);
     folder.write("b.csv", "id,text\nQ1,other\n");
-    let open = ["open", "--no-browser", "--project", "survey", "--column=text", "--rows"];
-    let mut project = user.start(&open, "Ctrl-C").await;
+    let mut project = folder.open_tables().await;
     let row = |id: &str| json!([id, { "id": id }]);
     folder.see_texts(json!([row("P1"), row("P2"), row("Q1")])).await;
 
@@ -347,4 +363,97 @@ async fn a_deleted_row_and_a_deleted_table_stay_out_while_their_files_have_them(
 
     folder.write("a.csv", "id,text\nP1,first\nP2,rewritten\n");
     folder.see_texts(json!([row("P1"), row("P2")])).await;
+
+    // The digests of a table's rows have gone with it, so the project asks.
+    folder.write("b.csv", "id,text\nQ1,other\nQ2,more\n");
+    project.logged("the question", |line| line.find("Should all its rows count again?")).await;
+    assert_eq!(folder.texts().await.unwrap(), json!([row("P1"), row("P2")]));
+    folder.answer("deleted_table", &["yes"]).await;
+    folder.see_texts(json!([row("P1"), row("P2"), row("Q1"), row("Q2")])).await;
+}
+
+#[tokio::test]
+async fn a_project_asks_whether_a_new_file_continues_a_missing_one() {
+    let user = User::new();
+    let essays = Folder { user: &user, name: "essays" };
+    essays.write("draft.txt", "herring all winter");
+    let mut project = essays.open().await;
+    essays.mark("draft.txt", "A").await;
+    assert!(project.stop().await.success());
+
+    fs::remove_file(essays.path("draft.txt")).unwrap();
+    essays.write("final.txt", "herring all winter, the end");
+    essays.write("other.txt", "a vineyard needs rain before August, or nothing ripens");
+    let mut project = essays.open().await;
+    project.logged("the question", |line| line.find("draft.txt is gone").and(line.find("final.txt"))).await;
+    assert_eq!(essays.texts().await.unwrap(), json!([["essays/final.txt", {}], ["essays/other.txt", {}]]));
+
+    essays.answer("missing_file", &["yes", "--successor", "final.txt"]).await;
+    essays.see_texts(json!([["essays/final.txt", {"mark": "A"}], ["essays/other.txt", {}]])).await;
+    assert_eq!(essays.trash(&["ls"]).await.unwrap()["total"], 0);
+}
+
+/// An export with the rows `P1` and up, and how the room lists them if only the first is marked.
+fn export(rows: u32) -> (String, Value) {
+    let lines: String = (1..=rows).map(|row| format!("P{row},answer {row}\n")).collect();
+    let mut listed: Vec<Value> =
+        (1..=rows).map(|row| json!([format!("P{row}"), {"id": format!("P{row}")}])).collect();
+    listed[0][1]["mark"] = json!("A");
+    (format!("id,text\n{lines}"), listed.into())
+}
+
+#[tokio::test]
+async fn a_second_export_counts_only_after_an_answer_and_then_has_the_typed_fields() {
+    let user = User::new();
+    let survey = Folder { user: &user, name: "survey" };
+    survey.write("responses.csv", &export(5).0);
+    let mut project = survey.open_tables().await;
+    survey.mark("id=P1", "A").await;
+
+    survey.write("responses (1).csv", &export(7).0);
+    project.logged("the question", |line| line.find("Does it replace survey/responses.csv?")).await;
+    let words = survey.json(&["words", "--room=survey"]).await.unwrap();
+    assert_eq!(words["texts"], 5);
+    assert!(words["warnings"].to_string().contains("responses (1).csv does not count yet"), "{words}");
+
+    survey.answer("second_export", &["yes"]).await;
+    survey.see_texts(export(7).1).await;
+    project.logged("that the first export stays out", |line| line.find("so it stays out")).await;
+    assert_eq!(survey.texts().await.unwrap(), export(7).1);
+}
+
+#[tokio::test]
+async fn a_table_that_is_renamed_and_has_grown_keeps_its_typed_and_deleted_rows_without_a_question() {
+    let user = User::new();
+    let survey = Folder { user: &user, name: "survey" };
+    survey.write("monday.csv", &format!("{}X,withdrawn\n", export(5).0));
+    let mut project = survey.open_tables().await;
+    survey.mark("id=P1", "A").await;
+    survey.json(&["documents", "rm", "id=X", "--room=survey"]).await.unwrap();
+    assert!(project.stop().await.success());
+
+    fs::remove_file(survey.path("monday.csv")).unwrap();
+    survey.write("friday.csv", &format!("{}X,withdrawn\n", export(8).0));
+    let _project = survey.open_tables().await;
+    assert_eq!(survey.texts().await.unwrap(), export(8).1);
+    assert_eq!(survey.json(&["documents", "doubts", "--room=survey"]).await.unwrap()["total"], 0);
+}
+
+#[tokio::test]
+async fn a_table_with_other_rows_gets_the_typed_fields_of_a_missing_one_only_by_an_answer() {
+    let user = User::new();
+    let survey = Folder { user: &user, name: "survey" };
+    survey.write("stays.csv", "id,text\nS,anchor\n");
+    survey.write("answers.csv", &export(2).0);
+    let _project = survey.open_tables().await;
+    survey.mark("id=P1", "A").await;
+
+    let stays = json!(["S", {"id": "S"}]);
+    fs::remove_file(survey.path("answers.csv")).unwrap();
+    survey.see_texts(json!([stays])).await;
+    survey.write("answers.csv", "id,text\nP1,answer 1\n");
+    survey.see_texts(json!([["P1", {"id": "P1"}], stays])).await;
+
+    survey.answer("missing_file", &["yes"]).await;
+    survey.see_texts(json!([["P1", {"id": "P1", "mark": "A"}], stays])).await;
 }

@@ -30,11 +30,19 @@ impl Commit {
         let is_new = |step: &Step| {
             matches!(
                 step,
-                Step::FromTable { .. } | Step::CopiedRows { .. } | Step::TrashRows(_) | Step::Compared(_)
+                Step::FromTable { .. }
+                    | Step::CopiedRows { .. }
+                    | Step::TrashRows(_)
+                    | Step::Compared(_)
+                    | Step::Hold(_)
+                    | Step::Unsettle { .. }
+                    | Step::Withdraw { .. }
             )
         };
         self.steps.iter().any(is_new)
-            || self.expected.iter().any(|(lookup, _)| matches!(lookup, Lookup::Withdrawn(_)))
+            || self.expected.iter().any(|(lookup, _)| {
+                matches!(lookup, Lookup::Withdrawn(_) | Lookup::Unsettled(_) | Lookup::Tables)
+            })
     }
 }
 
@@ -61,8 +69,7 @@ impl Catalogue {
             }
         }
 
-        let tables: Vec<DocumentId> =
-            self.tables().filter(|table| self.why_trashed(*table).is_none()).collect();
+        let tables = self.shown_tables();
         for (text, origin) in findings.tables {
             self.relate(text, texts, &|relations| {
                 relations.table = Some(origin.clone());

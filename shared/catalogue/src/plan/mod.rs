@@ -3,6 +3,7 @@
 //! The planner reads the state only through the methods of this file, which record what they have found. A commit therefore expects all
 //! that its plan depends on.
 
+mod doubts;
 mod projects;
 mod rounds;
 mod tables;
@@ -126,6 +127,7 @@ impl<'a> Planner<'a> {
             Edit::ReturnFiles(paths) => self.steps.extend(paths.iter().cloned().map(Step::FileReturned)),
             Edit::Adopt { reading, texts } => self.adopt(reading, texts),
             Edit::FinishFile(reading) => self.push_removal(Step::FileRead(reading.clone()))?,
+            Edit::Answer { doubt, decision } => self.answer(*doubt, *decision)?,
             Edit::RecordComparisons(found) => self.steps.push(Step::Compared(found.clone())),
         }
         Ok(self.finish())

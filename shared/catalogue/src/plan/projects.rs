@@ -42,6 +42,12 @@ impl<'a> Planner<'a> {
         // Someone has deleted all later versions, and these may have outdated fields.
         rivals.retain(|old| self.catalogue.why_trashed(old.id) != Some(Why::OldVersion));
 
+        // Another file may have taken the name of a deleted one, so only its content brings a text back from the trash.
+        let displaced: Vec<Text<'a>> = rivals.extract_if(.., |old| self.is_displaced(old, new)).collect();
+        if rivals.is_empty() || !displaced.is_empty() {
+            self.doubt_missing(&displaced, None);
+        }
+
         // A text that returns to its file brings its fields and versions.
         let mut versions = Vec::new();
         for old in &rivals {
@@ -70,10 +76,23 @@ impl<'a> Planner<'a> {
         Ok(Some(stands))
     }
 
-    /// Whether a person has deleted what has this digest. The report then says so.
-    pub(super) fn stays_out(&mut self, digest: Hash) -> bool {
+    /// Whether an `old` text is in the trash, and none of its versions has the candidate's content.
+    fn is_displaced(&self, old: &Text<'_>, new: &Candidate<'_>) -> bool {
+        let versions = self.catalogue.source_of(old.id).into_iter().flat_map(|source| &source.versions);
+        let mut versions = versions.filter_map(|version| self.texts.text(*version));
+        self.catalogue.why_trashed(old.id).is_some()
+            && versions.all(|version| version.content != new.text.content)
+    }
+
+    /// Whether a person has deleted what has this digest.
+    pub(super) fn is_withdrawn(&mut self, digest: Hash) -> bool {
         self.expect(Lookup::Withdrawn(digest));
-        self.report.is_withdrawn = self.catalogue.withdrawn.contains_key(&digest);
+        self.catalogue.withdrawn.contains_key(&digest)
+    }
+
+    /// Like [`Planner::is_withdrawn`], for the candidate itself. The report then says so.
+    pub(super) fn stays_out(&mut self, digest: Hash) -> bool {
+        self.report.is_withdrawn = self.is_withdrawn(digest);
         self.report.is_withdrawn
     }
 
@@ -128,7 +147,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Moves the oldest of some `earlier` versions to the trash. One that is being counted goes with the next version.
-    fn trim(&mut self, earlier: &[DocumentId]) {
+    pub(super) fn trim(&mut self, earlier: &[DocumentId]) {
         for &text in &earlier[..earlier.len().saturating_sub(EARLIER_VERSIONS_MAX)] {
             let _is_in_use = self.push_removal(Step::Trash { text, why: Why::OldVersion });
         }
@@ -171,7 +190,7 @@ impl<'a> Planner<'a> {
 }
 
 impl Reading {
-    fn place_of(&self, part: &str) -> Place {
+    pub(super) fn place_of(&self, part: &str) -> Place {
         Place::Project { path: self.path.clone(), part: part.to_owned() }
     }
 

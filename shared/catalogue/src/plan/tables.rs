@@ -1,8 +1,8 @@
 //! Plans the place and the fields of a table. Its rows have been paired already, since their cells are not in the state.
 
 use super::{Candidate, Plan, Planner};
+use crate::commit::Lookup;
 use crate::fields::Inheritance;
-use crate::withdrawal::digest_of_table;
 use crate::{Fate, Home, Refusal, Step, TableVersion, Upload};
 use base::ids::{DocumentId, Hash};
 
@@ -33,11 +33,11 @@ impl<'a> Planner<'a> {
             return Ok(self.finish());
         }
 
-        if let Some(Home::Project { reading, part }) = &version.home
-            && known.is_none()
-            && self.stays_out(digest_of_table(reading.content, part))
-        {
-            return Ok(self.finish());
+        if let Some(Home::Project { reading, part, resemblance }) = &version.home {
+            self.check_manages()?;
+            if known.is_none() && !self.admit_table(&new, text, (reading, part), resemblance)? {
+                return Ok(self.finish());
+            }
         }
 
         self.report.upload = Some((text, Fate::Added));
@@ -51,13 +51,18 @@ impl<'a> Planner<'a> {
 
         let Some(home) = &version.home else { return Ok(self.finish()) };
         match home {
-            Home::File { file, compared } => {
+            Home::File { file, compared, asks_about_rows } => {
+                if *asks_about_rows && known.is_none() {
+                    self.check_no_table_has_appeared(compared)?;
+                }
                 self.check_no_rival_has_appeared(&new, *file, compared)?;
                 self.record_file(text, *file);
             }
-            Home::Project { reading, part } => {
-                self.check_manages()?;
+            Home::Project { reading, part, .. } => {
                 self.steps.push(Step::PartRead { text, part: part.clone(), reading: reading.clone() });
+                if let Some((id, _)) = self.waiting_at(reading, part) {
+                    self.steps.push(Step::Unsettle { id, record: None });
+                }
             }
         }
         if known.is_some_and(|known| known.name != new.text.name) {
@@ -72,6 +77,13 @@ impl<'a> Planner<'a> {
         }
         self.report.fields_left_behind = heir.left_behind;
         Ok(self.finish())
+    }
+
+    /// Two exports of the same data can have any names, so a new table must have been compared with every other.
+    pub(super) fn check_no_table_has_appeared(&mut self, compared: &[DocumentId]) -> Result<(), Refusal> {
+        self.expect(Lookup::Tables);
+        let has_appeared = self.catalogue.shown_tables().iter().any(|table| !compared.contains(table));
+        if has_appeared { Err(Refusal::TableChanged) } else { Ok(()) }
     }
 
     /// Two imports that each found no table to replace would otherwise both count.

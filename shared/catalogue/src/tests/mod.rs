@@ -3,6 +3,7 @@
 mod conversion;
 mod copies;
 mod doubts;
+mod open_doubts;
 mod projects;
 mod rounds;
 mod versions;

@@ -16,7 +16,7 @@ fn compare(room: &Room, files: &[(&str, &str)]) -> Difference {
 }
 
 /// Makes the room equal to a folder. Returns the paths that had to be read.
-fn follow(room: &mut Room, files: &[(&str, &str)]) -> Vec<String> {
+pub fn follow(room: &mut Room, files: &[(&str, &str)]) -> Vec<String> {
     let difference = compare(room, files);
     for edit in difference.edits() {
         room.edit(edit).unwrap();
@@ -32,7 +32,7 @@ fn follow(room: &mut Room, files: &[(&str, &str)]) -> Vec<String> {
     difference.unread.into_iter().map(|reading| reading.path).collect()
 }
 
-fn text_of(room: &Room, path: &str) -> DocumentId {
+pub fn text_of(room: &Room, path: &str) -> DocumentId {
     match room.catalogue.answer(&Query::TextsOfFile(path.to_owned()), &room.shelf) {
         Answer::Texts(texts) => texts[0],
         other => panic!("{other:?}"),
@@ -40,7 +40,7 @@ fn text_of(room: &Room, path: &str) -> DocumentId {
 }
 
 /// `a` has the code 1, and `b` the code 2.
-fn coded_project() -> Room {
+pub fn coded_project() -> Room {
     let mut room = Room::new();
     follow(&mut room, &[("a", "ants"), ("b", "bees")]);
     room.set(text_of(&room, "a"), &[("code", "1")]);

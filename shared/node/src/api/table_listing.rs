@@ -13,8 +13,8 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TableListing {
     pub tables: Vec<ListedTable>,
-    /// Those in the trash, which return if their files do.
-    pub trashed: Vec<(DocumentId, Place)>,
+    /// The tables in the trash, which return if a file has their rows.
+    pub trashed: Vec<ListedTable>,
     /// The stamp of the latest edit of a row.
     pub last_edit: u64,
     /// The cluster's time.
@@ -51,7 +51,8 @@ impl ListedTable {
 
         let mut edits = self.edits.clone();
         edits.retain(|(row, _)| deleted.binary_search(row).is_err());
-        edits.extend(deleted.into_iter().map(|row| (row, RowEdit { is_deleted: true, ..RowEdit::default() })));
+        edits
+            .extend(deleted.into_iter().map(|row| (row, RowEdit { is_deleted: true, ..RowEdit::default() })));
         edits
     }
 }
@@ -62,12 +63,9 @@ impl TableListing {
         let mut tables = Vec::new();
         let mut trashed = Vec::new();
         for id in catalogue.tables() {
-            if catalogue.why_trashed(id).is_some() {
-                trashed.push((id, catalogue.place_of(id).clone()));
-                continue;
-            }
             let Some((stored, manifest)) = machine.table(id) else { continue };
-            tables.push(ListedTable {
+            let list = if catalogue.why_trashed(id).is_some() { &mut trashed } else { &mut tables };
+            list.push(ListedTable {
                 id,
                 stored: stored.clone(),
                 blocks: manifest.blocks.clone(),

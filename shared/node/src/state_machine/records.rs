@@ -233,7 +233,7 @@ impl StateMachine {
 
     /// Accounts for what the catalogue has written to its tables.
     pub(super) fn record_catalogue_changes(&mut self) {
-        let Catalogue { entries, sources, files, rounds, row_edits, relations, withdrawn, .. } =
+        let Catalogue { entries, sources, files, rounds, row_edits, relations, withdrawn, unsettled, .. } =
             &mut self.state.catalogue;
         let mut encoder = self.encoder.0.as_deref_mut();
         record(ENTRIES, entries, encoder.as_mut().map(|it| &mut it.entries), &mut self.sums);
@@ -243,11 +243,12 @@ impl StateMachine {
         record(ROW_EDITS, row_edits, encoder.as_mut().map(|it| &mut it.row_edits), &mut self.sums);
         record(RELATIONS, relations, encoder.as_mut().map(|it| &mut it.relations), &mut self.sums);
         record(WITHDRAWN, withdrawn, encoder.as_mut().map(|it| &mut it.withdrawn), &mut self.sums);
+        record(UNSETTLED, unsettled, encoder.as_mut().map(|it| &mut it.unsettled), &mut self.sums);
     }
 
     /// Adds the trash and the catalogue to the sums, after a snapshot was loaded.
     pub(super) fn sum_catalogue(&mut self) {
-        let Catalogue { entries, sources, files, rounds, row_edits, relations, withdrawn, .. } =
+        let Catalogue { entries, sources, files, rounds, row_edits, relations, withdrawn, unsettled, .. } =
             &self.state.catalogue;
         sum(TRASH, &self.state.trash, &mut self.sums);
         sum(ENTRIES, entries, &mut self.sums);
@@ -257,6 +258,7 @@ impl StateMachine {
         sum(ROW_EDITS, row_edits, &mut self.sums);
         sum(RELATIONS, relations, &mut self.sums);
         sum(WITHDRAWN, withdrawn, &mut self.sums);
+        sum(UNSETTLED, unsettled, &mut self.sums);
     }
 
     pub(super) fn insert_tombstone(&mut self, at: Time, id: DocumentId) {
@@ -314,6 +316,7 @@ const ROUNDS: &str = "round";
 const ROW_EDITS: &str = "row";
 const RELATIONS: &str = "relations";
 const WITHDRAWN: &str = "withdrawn";
+const UNSETTLED: &str = "unsettled";
 
 fn sum<K: Serialize, V: Serialize>(name: &str, table: &BTreeMap<K, V>, sums: &mut Sums) {
     for (key, value) in table {

@@ -11,6 +11,7 @@ use crate::steps;
 use base::codec;
 use base::ids::{DocumentId, Hash, JobId};
 use base::time::Time;
+use catalogue::doubts::Unsettled;
 use catalogue::{Catalogue, Entry, File, Relations, Round, Source, SourceId};
 use rows::RowEdit;
 use serde::Serialize;
@@ -34,6 +35,7 @@ pub(super) struct Encoder {
     pub row_edits: MapEncoder<DocumentId, RowEdit>,
     pub relations: MapEncoder<DocumentId, Relations>,
     pub withdrawn: MapEncoder<Hash, ()>,
+    pub unsettled: MapEncoder<DocumentId, Unsettled>,
     /// The level of the state at the start.
     level: Level,
 }
@@ -75,7 +77,8 @@ impl Encoder {
             rounds: MapEncoder::followed_by(&catalogue.row_edits.len()),
             row_edits: MapEncoder::followed_by(&(catalogue.settings(), catalogue.relations.len())),
             relations: MapEncoder::followed_by(&catalogue.withdrawn.len()),
-            withdrawn: MapEncoder::followed_by(&()),
+            withdrawn: MapEncoder::followed_by(&catalogue.unsettled.len()),
+            unsettled: MapEncoder::followed_by(&()),
             level: programs.level(),
         }
     }
@@ -83,7 +86,7 @@ impl Encoder {
     /// Encodes about `slice_bytes` more. Returns whether the snapshot is complete.
     fn advance(&mut self, machine: &mut StateMachine, slice_bytes: usize) -> bool {
         let state = &mut machine.state;
-        let Catalogue { entries, sources, files, rounds, row_edits, relations, withdrawn, .. } =
+        let Catalogue { entries, sources, files, rounds, row_edits, relations, withdrawn, unsettled, .. } =
             &state.catalogue;
         let (until, bytes) = (self.bytes.len() + slice_bytes, &mut self.bytes);
         let mut keys = state.keys.encoder.0.take().expect("it was set with this encoder");
@@ -99,7 +102,8 @@ impl Encoder {
             && self.rounds.advance(rounds, bytes, until)
             && self.row_edits.advance(row_edits, bytes, until)
             && self.relations.advance(relations, bytes, until)
-            && self.withdrawn.advance(withdrawn, bytes, until);
+            && self.withdrawn.advance(withdrawn, bytes, until)
+            && self.unsettled.advance(unsettled, bytes, until);
         state.keys.encoder.0 = (!is_complete).then_some(keys);
 
         // The end of the snapshot depends on its level, so it is hashed last.

@@ -176,7 +176,13 @@ impl StateMachine {
     }
 
     /// Like [`StateMachine::delete_row`], at a cost that does not depend on the number of rows. The caller has checked that no job reads them.
-    pub(super) fn delete_row_set(&mut self, at: Time, rows: &RowSet, results: Results, changes: &mut Vec<Change>) {
+    pub(super) fn delete_row_set(
+        &mut self,
+        at: Time,
+        rows: &RowSet,
+        results: Results,
+        changes: &mut Vec<Change>,
+    ) {
         let table = rows.table;
         if !self.state.documents.contains_key(&table) || self.state.catalogue.table(table).is_none() {
             return;
@@ -199,6 +205,7 @@ impl StateMachine {
     pub(crate) fn has_untidy_table(&self) -> bool {
         let catalogue = &self.state.catalogue;
         let mut tables = catalogue.tables().filter(|id| self.state.documents.contains_key(id));
-        tables.any(|id| catalogue.edits_of(id).next().is_some() || catalogue.deleted_sets(id).next().is_some())
+        tables
+            .any(|id| catalogue.edits_of(id).next().is_some() || catalogue.deleted_sets(id).next().is_some())
     }
 }

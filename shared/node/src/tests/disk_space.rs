@@ -58,6 +58,27 @@ fn a_full_cluster_refuses_uploads_loses_nothing_and_recovers() {
 }
 
 #[test]
+fn an_upload_is_not_refused_on_a_report_that_is_older_than_a_deletion() {
+    let (mut cluster, nodes) = with_servers(505, 1);
+    let node = nodes[0];
+    cluster.config.store_bytes_max = 5 << 20;
+    cluster.crash(node);
+    cluster.restart(node);
+    cluster.wait("the member", |cluster| cluster.is_settled(1, 1));
+    let text = upload(&mut cluster, node, &text_of_words(6, 4_600_000));
+    cluster.wait("its report", |cluster| is_known_to_be_full(cluster, node));
+    let open = Request::OpenUpload { name: "text".into(), retention: Retention::Keep, document: None };
+    let Ok(Reply::UploadOpened { upload: id }) = cluster.ask(node, open) else { panic!("no upload") };
+
+    cluster.ask(node, Request::DeleteDocument { document: text.id }).unwrap();
+    cluster.wait("the erasure", |cluster| cluster.blocks_of(node).is_empty());
+    assert!(is_known_to_be_full(&cluster, node), "the report is out of date");
+    let request = put_chunk(&mut cluster, node, id, 0, Bytes::from_static(b"it fits by now"));
+    cluster.wait("an answer", |cluster| cluster.is_answered(request));
+    assert_eq!(cluster.reply(request), Some(Ok(Reply::Done)));
+}
+
+#[test]
 fn a_full_member_is_not_asked_again_and_again_and_gets_its_copies_when_it_has_space() {
     let (mut cluster, nodes) = with_servers(503, 3);
     let full = cluster.follower();

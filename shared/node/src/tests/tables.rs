@@ -9,7 +9,7 @@ use base::ids::{DocumentId, Hash, NodeId, UploadId};
 use base::time::Duration;
 use bytes::Bytes;
 use catalogue::{Placement, Rights, TableVersion, Upload};
-use rows::{GroupRecord, TableRecord, row_id};
+use rows::{GroupRecord, RowSet, TableRecord, row_id};
 
 const TABLE: DocumentId = id(1);
 
@@ -139,5 +139,26 @@ fn a_temporary_table_expires_with_its_blocks_and_the_edits_of_its_rows() {
     assert_eq!(tables(&mut cluster, node), []);
     for marker in ["its texts", "its columns", "its name"] {
         assert!(!is_on_disk(&mut cluster, node, marker), "{marker}");
+    }
+}
+
+#[test]
+fn one_commit_deletes_sets_of_rows_in_several_tables() {
+    let (mut cluster, nodes) = with_servers(954, 3);
+    let node = nodes[0];
+    add(&mut cluster, node, TABLE, id(2)).unwrap();
+    add(&mut cluster, node, id(3), id(4)).unwrap();
+
+    let rows = [TABLE, id(3)].map(|table| RowSet::new(table, &[row_id(table, 1), row_id(table, 3)]));
+    cluster
+        .ask(node, Request::DeleteTexts { ids: Vec::new(), rows: rows.into(), keeps_results: false })
+        .unwrap();
+    cluster.run_for(Duration::from_secs(1));
+    for node in nodes {
+        let catalogue = cluster.node(node).machine().catalogue();
+        for table in [TABLE, id(3)] {
+            let owners = [1, 2, 3].map(|serial| catalogue.table_of_row(row_id(table, serial)));
+            assert_eq!(owners, [None, Some(table), None]);
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Stores a table while its file is being read. Nothing of it counts before one commit at the end.
 
 use super::changes::supersede;
+use super::doubts::add_resemblance;
 use super::fitting::Fitting;
 use super::writing::{ATTEMPTS_MAX, Draft, Writer, too_large};
 use super::{ColumnCache, StoredTable, Tables, malformed};
@@ -11,8 +12,8 @@ use base::ids::{DocumentId, Hash};
 use base::limits;
 use base::paths::are_alike;
 use catalogue::identity::{Doubt, InDoubt, Intent, Verdict};
-use catalogue::{Edit, Fields, Home, Place, Placement, Rights};
-use node::api::{ErrorCode, Request, RequestError};
+use catalogue::{Fields, Home, Place, Placement, Resemblance, Rights};
+use node::api::{ErrorCode, RequestError};
 use node::state_machine::{Document, Origin, Retention};
 use questions::fields::{is_same_field, value_of};
 use questions::report::counted;
@@ -139,8 +140,14 @@ impl NewTable {
 
     fn home(&self, tables: &Tables) -> Option<Home> {
         match self.placement.clone() {
-            Placement::File { file, .. } => Some(Home::File { file, compared: tables.ids() }),
-            Placement::Project { reading, part } => Some(Home::Project { reading, part }),
+            Placement::File { file, intent } => {
+                let keeps_both =
+                    matches!(intent, Intent::Add(InDoubt::KeepBoth) | Intent::Follow(InDoubt::KeepBoth));
+                Some(Home::File { file, compared: tables.ids(), asks_about_rows: !keeps_both })
+            }
+            Placement::Project { reading, part } => {
+                Some(Home::Project { reading, part, resemblance: Resemblance::default() })
+            }
             Placement::HandIn { .. }
             | Placement::DownloadedHandIn(_)
             | Placement::Table(_)
@@ -155,6 +162,10 @@ fn changed_meanwhile() -> RequestError {
         "the table was changed or deleted while its file was being read",
         "add the file again",
     )
+}
+
+fn reused_key() -> RequestError {
+    request_error(ErrorCode::Reused, "the key was used for another table", "use a new key")
 }
 
 impl<C: Cluster> Import<C> {
@@ -176,22 +187,10 @@ impl<C: Cluster> Import<C> {
         let left_out =
             new.fields.extract_if(.., |_, field| field.value.is_empty()).map(|(name, _)| name).collect();
 
-        let mut catalogue = Catalogue::read(&cluster, &cache).await?;
+        let catalogue = Catalogue::read(&cluster, &cache).await?;
         new.check_readable(&catalogue.tables)?;
 
-        // The table of a file that was missing returns with its typed fields.
-        let place = new.place();
-        let trashed =
-            catalogue.tables.trashed.iter().find(|(_, own)| Some(own) == place.as_ref()).map(|(id, _)| *id);
-        let mut base = new.likely_base(&catalogue.tables);
-        if let Some(id) = trashed.filter(|_| base.is_none()) {
-            cluster
-                .send(Request::Edit { edit: Box::new(Edit::Recover(vec![id])), rights: new.rights })
-                .await?;
-            catalogue = Catalogue::read(&cluster, &cache).await?;
-            base = Some(id);
-        }
-
+        let base = new.likely_base(&catalogue.tables);
         let new_id = new.id.unwrap_or_else(|| cluster.new_id());
         let known = base.and_then(|id| catalogue.tables.table(id));
         let pairing = Pairing::new(known.unwrap_or(&Table::new(new_id, String::new())));
@@ -272,12 +271,9 @@ impl<C: Cluster> Import<C> {
                 rows.pass_on_fields(&mut draft.table, &self.new, &mut tally);
                 draft.former_rows = rows.ids();
             }
+            add_resemblance(&self.cluster, tables, &self.pairing, &mut draft).await?;
             if is_repeated && !imported.is_unchanged {
-                return Err(request_error(
-                    ErrorCode::Reused,
-                    "the key was used for another table",
-                    "use a new key",
-                ));
+                return Err(reused_key());
             }
 
             let report = if is_repeated {
@@ -288,6 +284,9 @@ impl<C: Cluster> Import<C> {
             imported.is_withdrawn = report.as_ref().is_some_and(|report| report.is_withdrawn);
             outcome = Some((imported, tally, earlier));
             if let Some(report) = report {
+                if let Some(doubt) = report.doubt {
+                    return Ok(Err(doubt));
+                }
                 is_done = true;
                 notes.extend(api::notes_on_fields(&[], &report.fields_left_behind));
                 break;
@@ -440,7 +439,7 @@ impl<C: Cluster> Import<C> {
     }
 }
 
-fn notes_on(tally: &Tally) -> impl Iterator<Item = String> {
+pub(super) fn notes_on(tally: &Tally) -> impl Iterator<Item = String> {
     let left_behind = tally.left_behind.iter().map(|(name, rows)| {
         let rows = counted(*rows as u64, "row");
         format!("the field \"{name}\" of {rows} was not passed on, because no row of the file is certain to be the same")

@@ -6,7 +6,7 @@ use crate::cluster::{joined, read_each, unexpected_reply};
 use crate::{Catalogue, Cluster, ServiceResult, migrate};
 use base::ids::Hash;
 use catalogue::Place;
-use node::api::{ErrorCode, ListedTable, Reply, Request, TableListing};
+use node::api::{ErrorCode, ListedTable, Reply, Request, RequestError, TableListing};
 use node::identities::Identities;
 use node::state_machine::{BlockRef, Document};
 use parking_lot::Mutex;
@@ -72,22 +72,22 @@ impl Listing {
             let mut stored =
                 StoredTable { text: stubs.swap_remove(at), listed, has_revived_rows: false, starts };
             let own = fields.remove(&stored.text.id).unwrap_or_default();
-            match read_columns(cluster, &stored, cache).await {
+            match read_columns(cluster, &stored.listed, cache).await {
                 Ok(columns) => {
-                    let mut source =
-                        source_of(&stored, own, columns.iter().map(|(_, columns)| columns.clone()));
-                    let edits = stored.listed.all_edits();
-                    if matches!(stored.listed.place, Place::Project { .. }) {
-                        source.table.withdraw(&edits);
-                    }
-                    stored.has_revived_rows = source.table.fold(&edits);
+                    let mut table =
+                        table_of(&stored.listed, columns.iter().map(|(_, columns)| columns.clone()));
+                    table.name.clone_from(&stored.text.name);
+                    table.fields = own;
+                    stored.has_revived_rows = fold_edits(&mut table, &stored.listed);
+
+                    let text_columns = stored.listed.stored.record.text_columns.clone();
+                    let source =
+                        SourceTable { table, text_columns, added_at: stored.text.added_at, path: None };
                     sources.push(source);
                     known.extend(columns);
                     tables.stored.push(stored);
                 }
-                Err(error) if matches!(error.code, ErrorCode::NotFound | ErrorCode::Internal) => {
-                    tables.unreadable.push(stored.text)
-                }
+                Err(error) if is_lost(&error) => tables.unreadable.push(stored.text),
                 Err(error) => return Err(error),
             }
         }
@@ -135,14 +135,16 @@ impl Catalogue {
 /// Those of each group, with their key in the cache.
 async fn read_columns<C: Cluster>(
     cluster: &C,
-    table: &StoredTable,
+    table: &ListedTable,
     cache: &ColumnCache,
 ) -> ServiceResult<Vec<(Vec<Hash>, Arc<Columns>)>> {
-    let blocks_of = |group: usize| &table.listed.blocks[table.column_chunks(group)];
+    let record = &table.stored.record;
+    let starts = record.block_starts();
+    let blocks_of = |group: usize| &table.blocks[record.groups[group].columns_from(starts[group])];
     let mut groups = Vec::new();
     let mut missing = Vec::new();
     let mut blocks: Vec<BlockRef> = Vec::new();
-    for group in 0..table.listed.stored.record.groups.len() {
+    for group in 0..record.groups.len() {
         let key: Vec<Hash> = blocks_of(group).iter().map(|block| block.hash).collect();
         let known = cache.0.lock().get(&key).cloned();
         if known.is_none() {
@@ -167,13 +169,9 @@ async fn read_columns<C: Cluster>(
     Ok(groups)
 }
 
-fn source_of(
-    stored: &StoredTable,
-    fields: rows::Values,
-    columns: impl Iterator<Item = Arc<Columns>>,
-) -> SourceTable {
-    let ListedTable { id, stored: table, copies, .. } = &stored.listed;
-    let record = &table.record;
+/// A table as its blocks have it, without its name and its own fields.
+fn table_of(listed: &ListedTable, columns: impl Iterator<Item = Arc<Columns>>) -> Table {
+    let record = &listed.stored.record;
     let groups = record.groups.iter().zip(columns).map(|(record, columns)| Group {
         record: *record,
         columns,
@@ -181,19 +179,38 @@ fn source_of(
     });
     let groups: Vec<Group> = groups.collect();
 
-    let table = Table {
-        id: *id,
-        name: stored.text.name.clone(),
-        fields,
+    Table {
         withdrawn: groups.first().map(|first| first.columns.withdrawn.clone()).unwrap_or_default(),
         groups,
-        copies: copies.clone(),
+        copies: listed.copies.clone(),
         last_serial: record.last_serial,
-    };
-    SourceTable {
-        table,
-        text_columns: record.text_columns.clone(),
-        added_at: stored.text.added_at,
-        path: None,
+        ..Table::new(listed.id, String::new())
     }
+}
+
+/// Applies the changes that a table's blocks lack. Returns whether an earlier version counts again.
+fn fold_edits(table: &mut Table, listed: &ListedTable) -> bool {
+    let edits = listed.all_edits();
+    if matches!(listed.place, Place::Project { .. }) {
+        table.withdraw(&edits);
+    }
+    table.fold(&edits)
+}
+
+fn is_lost(error: &RequestError) -> bool {
+    matches!(error.code, ErrorCode::NotFound | ErrorCode::Internal)
+}
+
+/// Reads the rows of a table in the trash. The result is `None` if one of its blocks is lost.
+pub(super) async fn read_trashed<C: Cluster>(
+    cluster: &C,
+    listed: &ListedTable,
+) -> ServiceResult<Option<Table>> {
+    let columns = match read_columns(cluster, listed, &ColumnCache::default()).await {
+        Err(error) if is_lost(&error) => return Ok(None),
+        columns => columns?,
+    };
+    let mut table = table_of(listed, columns.into_iter().map(|(_, columns)| columns));
+    fold_edits(&mut table, listed);
+    Ok(Some(table))
 }

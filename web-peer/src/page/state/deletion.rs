@@ -88,7 +88,8 @@ impl Controller {
         let Some(Pending { copies, .. }) = self.deletions().remove(&document) else { return };
         self.dispatch(Action::Deleting(document, Deletion::Requested));
 
-        let delete = || self.ask(Request::DeleteTexts { ids: copies.clone(), rows: Vec::new(), keeps_results: false });
+        let delete =
+            || self.ask(Request::DeleteTexts { ids: copies.clone(), rows: Vec::new(), keeps_results: false });
         let mut answer = delete().await;
 
         // A class is counted again whenever its texts change, which blocks deletions for a moment.

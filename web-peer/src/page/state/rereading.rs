@@ -2,11 +2,10 @@
 
 use super::adding::Files;
 use super::controller::Controller;
-use super::model::{Model, is_of_folder};
+use super::model::Model;
 use crate::page::browser::address::RoomAddress;
 use crate::page::browser::http;
 use crate::page::browser::reading::{InputFile, Replaces};
-use api::ROUND_FIELD;
 use base::ids::DocumentId;
 use bridge::files::Choice;
 use js_sys::Uint8Array;
@@ -26,8 +25,9 @@ pub fn reading_as(genre: Genre) -> Choice {
 /// Only their table, their folder or their pupil replaces the others.
 pub fn may_reread(model: &Model, id: DocumentId) -> bool {
     let has_owner = model.identities.table(id).is_some()
-        || model.fields.get(&id).is_some_and(|fields| fields.contains_key(ROUND_FIELD));
-    !has_owner && model.documents.get(&id).is_some_and(|text| !text.is_table() && !is_of_folder(text))
+        || model.identities.hand_in(id).is_some()
+        || model.is_in_project(id);
+    !has_owner && model.documents.get(&id).is_some_and(|text| !text.is_table())
 }
 
 async fn with_labels(text: &Document) -> Result<Vec<u8>, String> {

@@ -125,6 +125,7 @@ impl FakeCluster {
                 catalogue::Query::Labels(_) => catalogue::Answer::Labels(None),
                 Query::Trash { .. } => catalogue::Answer::Trash(Default::default()),
                 Query::Rounds => catalogue::Answer::Rounds(Vec::new()),
+                Query::Doubts => catalogue::Answer::Doubts(Default::default()),
                 Query::HandIns { .. } => catalogue::Answer::HandIns(Vec::new()),
                 Query::Files { .. } => {
                     catalogue::Answer::Files { folder: None, files: Vec::new(), has_more: false }

@@ -3,6 +3,7 @@
 //! [`catalogue::project`] says what differs. This module looks at the folder, and sends the requests.
 
 mod cache;
+pub mod doubts;
 mod migrate;
 mod options;
 mod room;
@@ -30,6 +31,7 @@ use cache::{Cache, Paths};
 use catalogue::FOLDER;
 use catalogue::project::Listing;
 use catalogue::{File, Move, Reading};
+use doubts::Asking;
 use futures_util::{StreamExt as _, stream};
 use local::Input;
 use migrate::Record;
@@ -48,6 +50,9 @@ const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(3);
 
 /// This often, the room is compared with an unchanged folder too, in case someone has deleted a text.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+
+/// The same interval while a doubt is open, since its answer can admit a table.
+const DOUBT_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Renames are told from edits best once all have been made. But a file that keeps growing holds back the others only for this many scans.
 const DEFERRALS_MAX: u32 = 3;
@@ -69,6 +74,8 @@ pub struct Project {
     lock: Option<fs::File>,
     /// Files that changed while they were uploaded, so that the room may have a later state than it knows.
     suspect: BTreeSet<String>,
+    /// The files of the last pass that had a table in doubt.
+    in_doubt: BTreeSet<String>,
 }
 
 /// What one pass has changed, in files.
@@ -165,6 +172,7 @@ impl Project {
             record,
             lock,
             suspect: BTreeSet::new(),
+            in_doubt: BTreeSet::new(),
         })
     }
 
@@ -182,13 +190,18 @@ impl Project {
     pub async fn follow(mut self, mut trouble: Option<Failure>, json: bool) -> ! {
         let mut mirrored: Option<(Listing, Instant)> = None;
         let mut deferrals = 0;
+        let mut asking = Asking::default();
         loop {
+            if asking.take_answer(&self.client, &self.link).await {
+                mirrored = None;
+            }
             let started = Instant::now();
             let scan = block_in_place(|| self.scanner.scan(&mut self.cache.stamps));
             let mut pause = PAUSE.max(10 * started.elapsed().min(CHECK_INTERVAL / 10));
 
+            let interval = if asking.has_open() { DOUBT_INTERVAL } else { CHECK_INTERVAL };
             let is_done = |listing: &Listing| {
-                mirrored.as_ref().is_some_and(|(done, at)| done == listing && at.elapsed() < CHECK_INTERVAL)
+                mirrored.as_ref().is_some_and(|(done, at)| done == listing && at.elapsed() < interval)
             };
             let outcome = match scan {
                 Ok(scan) if is_done(&scan.listing) && self.suspect.is_empty() => None,
@@ -208,6 +221,7 @@ impl Project {
                 }
             };
 
+            let has_looked = outcome.is_some();
             match outcome {
                 None => {}
                 Some(Ok(changes)) if changes != Changes::default() => {
@@ -224,6 +238,11 @@ impl Project {
                         trouble.insert(failure).report(json);
                     }
                 }
+            }
+
+            // If the room cannot be reached, the next pass says so.
+            if has_looked {
+                let _asked = asking.ask(&self.client, &self.link).await;
             }
             tokio::time::sleep(pause).await;
         }
@@ -244,11 +263,29 @@ impl Project {
 
     async fn mirror(&mut self, listing: &Listing) -> Result<Changes, Failure> {
         let known = self.known_files().await?;
-        let outcome = self.apply_difference(listing, known).await;
+        let mut outcome = self.apply_difference(listing, known).await;
+        if let Ok(changes) = &mut outcome
+            && let Err(failure) = self.read_admitted(listing, changes).await
+        {
+            outcome = Err(failure);
+        }
         if self.cache.stamps != self.saved_stamps {
             self.save()?;
         }
         outcome
+    }
+
+    /// Uploads again the files whose tables the room has recognised in its trash. Only now can their rows be paired.
+    async fn read_admitted(&mut self, listing: &Listing, changes: &mut Changes) -> Result<(), Failure> {
+        if self.in_doubt.is_empty() {
+            return Ok(());
+        }
+
+        let in_doubt = std::mem::take(&mut self.in_doubt);
+        let known = room::read(&self.client).await?.files;
+        let mut unread = listing.compare(&known, self.options(), &normalised).unread;
+        unread.retain(|reading| in_doubt.contains(&reading.path));
+        self.upload(&unread, &BTreeSet::new(), &BTreeSet::new(), changes).await
     }
 
     /// The room's files, once it follows this folder.
@@ -342,7 +379,8 @@ impl Project {
             };
             upload::one(&send, input, reading.path.clone(), &storing.reading, true, bar).await
         });
-        let outcomes: Vec<_> = stream::iter(uploads).buffered(upload::UPLOADS_AT_ONCE).collect().await;
+        let outcomes: Vec<_> =
+            stream::iter(uploads).buffered(upload::at_once(&storing.reading, true)).collect().await;
         bar.finish_and_clear();
 
         let mut refused = Vec::new();
@@ -370,7 +408,8 @@ impl Project {
                     self.cache.stamps.refuse(&file.path, file.options);
                     refused.push(why);
                 }
-                Ok(Sent::InDoubt(doubt)) => _ = first_failure.get_or_insert(doubt.into()),
+                // The room keeps the doubt.
+                Ok(Sent::InDoubt(_)) => _ = self.in_doubt.insert(file.path.clone()),
                 Err(failure) => _ = first_failure.get_or_insert(failure.about(&file.path)),
             }
         }

@@ -51,7 +51,8 @@ fn apply(machine: &mut StateMachine, command: Command) -> Vec<Change> {
 fn a_deletion_of_several_texts_takes_all_or_none() {
     let mut machine = StateMachine::empty();
     run(&mut machine, vec![add(1, Retention::Keep), add(2, Retention::Keep), submit(1, &[2])]);
-    let delete = || DeleteTexts { ids: [1, 9, 2].map(document).into(), rows: Vec::new(), keeps_results: false };
+    let delete =
+        || DeleteTexts { ids: [1, 9, 2].map(document).into(), rows: Vec::new(), keeps_results: false };
 
     let in_use = Rejection::DocumentInUse { document: document(2), job: job(1) };
     assert_eq!(run(&mut machine, vec![delete()]), Outcome::Rejected(in_use));

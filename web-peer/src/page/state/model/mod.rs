@@ -20,7 +20,6 @@ use api::{OtherVersions, TableSummary};
 use base::ids::{DocumentId, JobId, NodeId};
 use bridge::{Connection, Relays, SelfView, StorageView, UploadProgress};
 use node::api::{ClusterView, Happening, MemberView, RoleView};
-use node::authorship::FOLDER;
 use node::state_machine::{Document, Job};
 use node::wire::invitation::Permission;
 use node::wire::peer::JobProgress;
@@ -264,7 +263,13 @@ impl Model {
 
     /// Whether `wordraft open --project` keeps texts of this room equal to a folder.
     pub fn is_project(&self) -> bool {
-        self.kept_as.is_some() && self.documents.values().any(|text| is_of_folder(text))
+        self.identities.0.values().any(|identity| identity.is_in_project)
+    }
+
+    /// Whether a text, a table or a row follows a file of the project, and therefore has that file's name.
+    pub fn is_in_project(&self, id: DocumentId) -> bool {
+        let text = self.table_of(id).map_or(id, |table| table.id);
+        self.identities.0.get(&text).is_some_and(|identity| identity.is_in_project)
     }
 
     /// Whether answers follow the texts as they change.
@@ -275,11 +280,6 @@ impl Model {
 
 pub fn votes(member: &MemberView) -> bool {
     matches!(member.role, RoleView::Leader | RoleView::Follower | RoleView::Candidate)
-}
-
-/// Such a text is added, renamed and deleted in its folder.
-pub fn is_of_folder(text: &Document) -> bool {
-    text.by.as_ref().is_some_and(|by| by.name == FOLDER)
 }
 
 /// Contributors can change only the texts that they added.

@@ -14,7 +14,7 @@ use crate::page::browser::person::as_typed;
 use crate::page::state::controller::use_controller;
 use crate::page::state::fields::AllFields;
 use crate::page::state::folder::{Folder, TITLE, use_folder};
-use crate::page::state::model::{ListedTable, Model, ModelProps, is_of_folder, may_change};
+use crate::page::state::model::{ListedTable, Model, ModelProps, may_change};
 use crate::page::state::question::Question;
 use crate::page::state::rereading::{GENRES, may_reread};
 use crate::page::state::rows::{document_of, use_rows};
@@ -92,7 +92,7 @@ pub fn Documents(props: &ModelProps) -> Html {
         html! {
             <Row {key} document={text.clone()} {label} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
                 columns={columns.clone()} fields={model.fields.get(&text.id).or(row_fields.get(&text.id)).cloned().unwrap_or_default()}
-                may_change={may_change(model, text, permission)} model={latest.clone()} versions={may_have_versions.then(|| model.clone())} tick={selection.tick(text.id).filter(|_| !is_of_folder(text))}
+                may_change={may_change(model, text, permission)} model={latest.clone()} versions={may_have_versions.then(|| model.clone())} tick={selection.tick(text.id)} is_in_project={model.is_in_project(text.id)}
                 is_read={read.map(|read| *read == text.id.to_string())} is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
         }
     };
@@ -221,6 +221,7 @@ struct RowProps {
     fields: TextFields,
     may_change: bool,
     is_own: bool,
+    is_in_project: bool,
     /// While the reader is open: whether it shows this text.
     is_read: Option<bool>,
     model: Latest,
@@ -279,10 +280,10 @@ fn Row(props: &RowProps) -> Html {
                         if let Some(model) = props.versions.clone().filter(|_| open) {
                             <Versions {model} current={id} />
                         }
-                        if is_of_folder(document) {
-                            <small>{ "Edit, rename or delete it in its folder." }</small>
-                        } else if !*may_change {
+                        if !*may_change {
                             <small>{ "To change or delete it, ask the person who invited you." }</small>
+                        } else if props.is_in_project {
+                            <small>{ "It follows a file of the project. If you delete it here, it stays out until that file changes." }</small>
                         }
                     }
                 </td>
@@ -310,6 +311,7 @@ fn Actions(ActionsProps { document, model, may_change }: &ActionsProps) -> Html 
     };
     let rereadings = GENRES.map(|(genre, label)| (label, reread(genre)));
     let may_reread = may_reread(&model.0.borrow(), id);
+    let is_in_project = model.0.borrow().is_in_project(id);
     let model = model.clone();
     let texts = move || model.0.borrow().texts_of_rows(&[id].into());
     if *is_renaming {
@@ -325,8 +327,10 @@ fn Actions(ActionsProps { document, model, may_change }: &ActionsProps) -> Html 
     html! {
         <span class="actions">
             { action("Count", controller.on_click(move |it| it.count_again(id, mode))) }
-            if *may_change && !is_of_folder(document) {
-                { action("Rename", Callback::from(move |_| is_renaming.set(true))) }
+            if *may_change {
+                if !is_in_project {
+                    { action("Rename", Callback::from(move |_| is_renaming.set(true))) }
+                }
                 { for rereadings.into_iter().filter(|_| may_reread).map(|(label, onclick)| action(label, onclick)) }
                 { action("Delete", controller.on_click(move |it| it.delete(id, texts()))) }
             }

@@ -56,6 +56,9 @@ pub fn Explorer(props: &ModelProps) -> Html {
                     <versions::Replaced model={model.clone()} />
                     <names::Suggestion model={model.clone()} />
                 }
+                if address::is_for_manager() && model.is_project() {
+                    <super::project_doubts::ProjectDoubts model={model.clone()} />
+                }
                 <tables::Incomplete model={model.clone()} />
                 <hidden_words::Provider model={model.clone()}>
                     <ContextProvider<HasTables> context={HasTables(model.has_tables())}>

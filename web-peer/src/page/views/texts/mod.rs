@@ -11,6 +11,7 @@ mod intake;
 mod job;
 mod names;
 mod paste;
+mod project_doubts;
 mod recent_rooms;
 mod rename;
 mod result;

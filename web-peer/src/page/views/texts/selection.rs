@@ -4,7 +4,7 @@ use super::example;
 use crate::page::browser::address;
 use crate::page::browser::format::{count, plural};
 use crate::page::state::controller::Controller;
-use crate::page::state::model::{Model, is_of_folder, may_change};
+use crate::page::state::model::{Model, may_change};
 use crate::page::state::rereading::{GENRES, may_reread};
 use base::ids::DocumentId;
 use node::state_machine::Document;
@@ -103,11 +103,9 @@ impl Selection {
     ) -> Html {
         let permission = address::permission();
         let own = || {
-            listed.iter().filter(|text| {
-                may_change(model, text, permission)
-                    && !is_of_folder(text)
-                    && !model.deletions.contains_key(&text.id)
-            })
+            listed
+                .iter()
+                .filter(|text| may_change(model, text, permission) && !model.deletions.contains_key(&text.id))
         };
         let set = |ticked: Option<Texts>| {
             let state = self.state.dispatcher();

@@ -4,7 +4,7 @@ use crate::page::browser::address;
 use crate::page::browser::format::{bytes, day_and_time, plural};
 use crate::page::browser::http::parameters;
 use crate::page::state::controller::use_controller;
-use crate::page::state::model::{Action, Model, ModelProps, is_of_folder, may_change};
+use crate::page::state::model::{Action, Model, ModelProps, may_change};
 use crate::page::state::question::Question;
 use crate::page::state::rows::{document_of, use_rows};
 use api::OtherVersions;
@@ -103,7 +103,7 @@ pub fn Versions(VersionsProps { model, current }: &VersionsProps) -> Html {
                 { format!("Version of {}, {}", day_and_time(text.added_at), bytes(text.bytes)) }
                 <span class="actions">
                     <button class="link" onclick={controller.on_click(move |it| it.open(Some(Question::reading(id, 0, ""))))}>{ "Read" }</button>
-                    if may_change(model, text, address::permission()) && !is_of_folder(text) {
+                    if may_change(model, text, address::permission()) {
                         <button class="link restore" disabled={*is_restoring} onclick={restore}>{ "Restore" }</button>
                     }
                 </span>

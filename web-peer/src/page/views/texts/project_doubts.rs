@@ -1,0 +1,99 @@
+//! Asks those who manage a project's room what the project could not decide by itself.
+
+use crate::page::browser::format::plural;
+use crate::page::browser::http::call;
+use crate::page::state::controller::use_controller;
+use crate::page::state::model::ModelProps;
+use api::{DoubtAnswer, DoubtAnswered, DoubtList, DoubtReason, DoubtView};
+use base::ids::DocumentId;
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+const ROUTE: &str = "project/doubts";
+
+/// More would push the answers off the screen.
+const SHOWN_MAX: usize = 3;
+
+/// The label of each button, with its answer.
+fn choices(doubt: &DoubtView) -> Vec<(String, DoubtAnswer)> {
+    let choice = |label: &str, yes: bool, successor: Option<DocumentId>| {
+        (label.to_owned(), DoubtAnswer { id: doubt.id, yes, successor })
+    };
+    match (doubt.kind, &doubt.candidates[..]) {
+        (DoubtReason::SecondExport, _) => {
+            vec![choice("Replace", true, None), choice("Keep both", false, None)]
+        }
+        (DoubtReason::DeletedTable, _) => {
+            vec![choice("Count all rows", true, None), choice("Leave it out", false, None)]
+        }
+        (DoubtReason::MissingFile, [only]) => {
+            vec![choice("Yes, pass on the fields", true, Some(only.id)), choice("No", false, None)]
+        }
+        (DoubtReason::MissingFile, several) => {
+            let files = several.iter().map(|file| choice(&file.name, true, Some(file.id)));
+            files.chain([choice("No", false, None)]).collect()
+        }
+    }
+}
+
+/// It is hidden while nothing is in doubt.
+#[component]
+pub fn ProjectDoubts(ModelProps { model }: &ModelProps) -> Html {
+    let controller = use_controller();
+    let list = use_state_eq(DoubtList::default);
+    let answers = use_state(|| 0u32);
+    let is_sending = use_state(|| false);
+    use_effect_with((model.texts_changed, *answers), {
+        let list = list.setter();
+        move |_| {
+            spawn_local(async move {
+                if let Ok(new) = call("GET", ROUTE, None).await {
+                    list.set(new);
+                }
+            });
+        }
+    });
+
+    let button = |(label, answer): (String, DoubtAnswer)| {
+        let answers = answers.clone();
+        let set_sending = is_sending.setter();
+        let onclick = controller.on_click(move |controller| {
+            let body = serde_json::to_string(&answer).ok();
+            let answers = answers.clone();
+            let set_sending = set_sending.clone();
+            set_sending.set(true);
+            controller.spawn(async move |controller| {
+                match call::<DoubtAnswered>("PATCH", ROUTE, body).await {
+                    Ok(answered) => answered
+                        .notes
+                        .into_iter()
+                        .for_each(|note| controller.report(format!("Note: {note}."))),
+                    Err(why) => controller.report(format!("The answer was not saved: {why}")),
+                }
+                set_sending.set(false);
+                answers.set(*answers + 1);
+            });
+        });
+        html! { <button {onclick} disabled={*is_sending}>{ label }</button> }
+    };
+    let ask = |doubt: &DoubtView| {
+        html! {
+            <div class="suggestion">
+                <p>{ &doubt.question }</p>
+                { for choices(doubt).into_iter().map(button) }
+            </div>
+        }
+    };
+
+    let more = list.total.saturating_sub(SHOWN_MAX) as u64;
+    html! {
+        if !list.doubts.is_empty() {
+            <section id="project-doubts" aria-label="Questions about the folder">
+                { for list.doubts.iter().take(SHOWN_MAX).map(ask) }
+                if more > 0 {
+                    <p class="quiet">{ format!("{} will follow.", plural(more, "more question", "more questions")) }</p>
+                }
+            </section>
+        }
+    }
+}
