@@ -102,17 +102,6 @@ pub struct Renaming {
     pub name: String,
 }
 
-impl Renaming {
-    /// Refuses a change that would turn a text into a word list, or the reverse. The error is a message for the user.
-    pub fn check(&self, former: &str) -> Result<(), String> {
-        let prefix = crate::WORD_LIST_PREFIX;
-        match self.name.starts_with(prefix) == former.starts_with(prefix) {
-            true => Ok(()),
-            false => Err(format!("the names of word lists, and no others, begin with \"{prefix}\"")),
-        }
-    }
-}
-
 /// A request to set fields of texts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]

@@ -25,7 +25,7 @@ pub const RECORD_BOUNDARY: u8 = 0x0B;
 /// What a relay tells the members of a deleted room.
 pub const ROOM_DELETED: &str = "this room was deleted";
 
-/// The start of the name under which clients store a list of lemmas or frequencies.
+/// The HTTP API names a list of lemmas or frequencies by this prefix and its title, in requests and in answers.
 pub const WORD_LIST_PREFIX: &str = "[wordraft word list] ";
 
 /// The worksheet that says how an exported table was made. It is not part of the workbook's text.

@@ -46,6 +46,8 @@ pub struct Upload {
     pub labels: Option<Bytes>,
     /// The label of the table from which it was read.
     pub table: Option<String>,
+    /// Its title, if it is a list of lemmas or frequencies. The list is then named after that.
+    pub word_list: Option<String>,
     /// If it is a table: all its rows that are copies.
     pub copied_rows: Vec<CopiedRows>,
     /// If it is a table: the texts that go to the trash, because they were its rows.
@@ -61,6 +63,7 @@ impl Upload {
             bytes: None,
             labels: None,
             table: None,
+            word_list: None,
             copied_rows: Vec::new(),
             former_rows: Vec::new(),
         }

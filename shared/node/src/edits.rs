@@ -5,7 +5,7 @@ use crate::config::Mutation;
 use crate::context::{Acting, Env};
 use crate::contract::RequestId;
 use crate::proposals::{self, Finished, Proposals};
-use crate::state_machine::{Lent, NewText, Outcome, Rejection, StateMachine, Uploaded};
+use crate::state_machine::{Author, Document, Lent, NewText, Outcome, Rejection, StateMachine, Uploaded};
 use crate::{errors, permissions, requests};
 use base::ids::DocumentId;
 use base::time::Time;
@@ -175,8 +175,8 @@ impl Work<'_, '_> {
             Wish::Query(query) => {
                 Ok(Some(Reply::Catalogue(machine.catalogue().answer(query, &Lent(machine)))))
             }
-            Wish::Upload(text, _) if machine.state().documents.contains_key(&text.id) => {
-                if !machine.repeats(&text.clone().into_document(Time::ZERO, None)) {
+            Wish::Upload(text, upload) if machine.state().documents.contains_key(&text.id) => {
+                if !machine.repeats(&document_of(text, upload, Time::ZERO, None)) {
                     return Err(errors::rejected(Rejection::OtherRequest));
                 }
                 self.reply(Report { upload: Some((text.id, Fate::Added)), ..Report::default() })
@@ -204,7 +204,7 @@ impl Work<'_, '_> {
                     .get(&self.request)
                     .cloned()
                     .unwrap_or_else(|| machine.author(self.env.me));
-                let document = text.clone().into_document(machine.state().now, Some(by));
+                let document = document_of(text, upload, machine.state().now, Some(by));
                 planner.upload(document.as_text(machine.state().fields.all().get(&text.id)), upload)
             }
             Wish::Edit(edit) => planner.edit(edit),
@@ -223,9 +223,10 @@ impl Work<'_, '_> {
         }
 
         let (text, fate) = report.upload.unwrap_or((new.id, Fate::Unchanged));
-        match fate {
-            Fate::Added => Some(Uploaded::New(NewText::clone(new))),
-            Fate::Unchanged => Some(Uploaded::Repeated { upload: new.id, text }),
+        match (fate, upload.word_list.clone()) {
+            (Fate::Added, None) => Some(Uploaded::New(NewText::clone(new))),
+            (Fate::Added, Some(title)) => Some(Uploaded::WordList { text: NewText::clone(new), title }),
+            (Fate::Unchanged, _) => Some(Uploaded::Repeated { upload: new.id, text }),
         }
     }
 
@@ -267,6 +268,15 @@ impl Work<'_, '_> {
             fields: state.fields.of(id),
             report: Box::new(report),
         }))
+    }
+}
+
+/// The document that an upload would become.
+fn document_of(text: &NewText, upload: &Upload, at: Time, by: Option<Author>) -> Document {
+    let document = text.clone().into_document(at, by);
+    match &upload.word_list {
+        Some(title) => document.into_word_list(title.clone()),
+        None => document,
     }
 }
 

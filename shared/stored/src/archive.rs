@@ -139,6 +139,7 @@ impl Archive {
             let read_from = identities.table(text.id).map(|origin| origin.label.clone());
             let hand_in = hand_ins.remove(&text.id);
             let mut entry = Entry { name: text.name.clone(), fields, hand_in, read_from, ..Entry::default() };
+            entry.word_list = text.word_list().map(str::to_owned);
             entry.may_be_copy = identities.copy_set(text.id).is_some_and(|set| !sets.insert(set));
             if catalogue.transcripts.contains(&text.id) {
                 entry.labels = labels(cluster, text.id).await?;

@@ -6,7 +6,7 @@ use base::ids::{DocumentId, Hash};
 use base::time::Time;
 use catalogue::{CopySet, Identity};
 use node::identities::Identities;
-use node::state_machine::{BlockRef, Document};
+use node::state_machine::{BlockRef, Body, Document};
 use std::sync::Arc;
 
 pub fn document(id: u8, name: &str, text: &str) -> Document {
@@ -21,6 +21,7 @@ pub fn document(id: u8, name: &str, text: &str) -> Document {
         expires_at: id.is_multiple_of(2).then_some(Time::from_millis(1000)),
         origin: None,
         by: None,
+        body: Body::Text,
     }
 }
 

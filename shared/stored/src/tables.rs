@@ -26,7 +26,7 @@ use base::time::{Duration, Time};
 use bytes::Bytes;
 use catalogue::migrate::Comparison;
 use node::api::{ErrorCode, ListedTable, RequestError};
-use node::state_machine::{BlockRef, Document};
+use node::state_machine::{BlockRef, Body, Document};
 use questions::row_groups::{RowList, Rows, Slot, Standing};
 use rows::{Malformed, Retired, Texts};
 use std::sync::Arc;
@@ -149,6 +149,7 @@ impl Tables {
             expires_at: of_table.expires_at,
             origin: of_table.origin.clone(),
             by: of_table.by.clone(),
+            body: Body::Text,
         }
     }
 

@@ -96,6 +96,8 @@ pub struct TextOfFile {
     pub labels: Option<Vec<u8>>,
     /// Whether a downloaded room counted it only once together with an earlier text of this file.
     pub may_be_copy: bool,
+    /// Its title, if it was a word list of a downloaded room.
+    pub word_list: Option<String>,
     /// Set if it was a hand-in of a downloaded room.
     pub hand_in: Option<catalogue::DownloadedHandIn>,
 }

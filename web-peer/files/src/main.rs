@@ -272,6 +272,7 @@ impl TextSink for PageSink<'_> {
             table,
             labels,
             may_be_copy: about.downloaded.as_ref().is_some_and(|text| text.may_be_copy),
+            word_list: about.downloaded.as_ref().and_then(|text| text.word_list.clone()),
             hand_in: about.downloaded.and_then(|text| text.hand_in).map(hand_in),
         };
         self.messages.push((FromFiles::Text(extracted), content));

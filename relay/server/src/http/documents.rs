@@ -15,7 +15,7 @@ use crate::driver::NodeHandle;
 use crate::intake::{Cause, ENCODINGS_HINT, Encoding, Extraction, Options, TextColumn, Unreadable};
 use crate::long_work;
 use crate::service::{NewFile, Placing, Stored, Target};
-use api::{Renaming, Replace, code};
+use api::{Renaming, Replace, WORD_LIST_PREFIX, code};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -241,6 +241,7 @@ impl AddParameters {
         Ok(Placing {
             rights,
             bytes: self.bytes,
+            word_list: title_of_word_list(&self.name).map(str::to_owned),
             target: self.target(rights)?,
             fields: self.fields.as_deref().map(fields_in).transpose()?.unwrap_or_default(),
             path_fields: self.path_fields.as_deref().map(fields_in).transpose()?,
@@ -293,6 +294,11 @@ impl AddParameters {
             }
         }
     }
+}
+
+/// A request says that it is about a word list by the name that it gives.
+fn title_of_word_list(name: &str) -> Option<&str> {
+    name.strip_prefix(WORD_LIST_PREFIX)
 }
 
 fn fields_in(json: &str) -> ApiResult<TextFields> {
@@ -390,13 +396,17 @@ pub async fn rename(
 ) -> ApiResult<Json<DocumentView>> {
     let Json(Renaming { name }) =
         body.map_err(|error| error.hint(r#"send {"name":"Emma"} with Content-Type: application/json"#))?;
-    let (renaming, known) =
-        (Renaming { name: name.trim().to_owned() }, access.node.any_text(document).await?);
+    let known = access.node.any_text(document).await?;
     access.check_own(known.by.as_ref())?;
-    renaming
-        .check(&known.name)
-        .map_err(|reason| ApiError::bad_request(reason).hint("choose another name"))?;
-    access.node.rename_document(document, &renaming.name).await?;
+
+    let name = name.trim();
+    let title = title_of_word_list(name);
+    if title.is_some() != known.word_list().is_some() {
+        let message = format!("the names of word lists, and no others, begin with \"{WORD_LIST_PREFIX}\"");
+        return Err(ApiError::bad_request(message).hint("choose another name"));
+    }
+
+    access.node.rename_document(document, title.unwrap_or(name)).await?;
     show(access, Id(document), parameters).await
 }
 

@@ -69,6 +69,7 @@ pub struct Extracted {
 pub struct Downloaded {
     pub hand_in: Option<DownloadedHandIn>,
     pub table: Option<String>,
+    pub word_list: Option<String>,
     pub may_be_copy: bool,
 }
 
@@ -144,6 +145,7 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
                 Box::new(Downloaded {
                     hand_in: text.hand_in.map(hand_in),
                     table: text.table,
+                    word_list: text.word_list,
                     may_be_copy: text.may_be_copy,
                 })
             }),

@@ -139,7 +139,8 @@ impl NewFile {
         let is_needed = self.retention == Retention::Keep
             || !upload.fields.is_empty()
             || upload.labels.is_some()
-            || upload.table.is_some();
+            || upload.table.is_some()
+            || upload.word_list.is_some();
         is_needed.then_some((upload, self.placing.rights))
     }
 }
@@ -494,6 +495,7 @@ impl NewFile {
         upload.labels.clone_from(&read.labels);
         if let Some(known) = &read.downloaded {
             upload.table.clone_from(&known.table);
+            upload.word_list.clone_from(&known.word_list);
             upload.restore_source(&part.name, part.namesakes, known.may_be_copy);
             if let Some(hand_in) = known.hand_in.clone() {
                 upload.restore_hand_in(hand_in, self.placing.rights);

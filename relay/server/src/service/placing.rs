@@ -19,6 +19,8 @@ pub struct Placing {
     pub name_fields: Option<NamePattern>,
     /// The file's size, if the client has stated it.
     pub bytes: Option<u64>,
+    /// The title of the list, if the file is a word list.
+    pub word_list: Option<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -58,6 +60,7 @@ impl Placing {
             path_fields: None,
             name_fields: None,
             bytes: None,
+            word_list: None,
         }
     }
 
@@ -71,6 +74,7 @@ impl Placing {
             container: part.container,
             bytes: self.bytes_of(part),
             table: part.table.clone(),
+            word_list: self.word_list.clone(),
             ..Upload::new(self.placement(part), fields)
         }
     }

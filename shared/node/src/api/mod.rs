@@ -162,7 +162,7 @@ pub enum Request {
         rows: Vec<RowSet>,
         keeps_results: bool,
     },
-    /// Changes a text's name. It keeps its id, fields and results.
+    /// Changes a text's name, or a word list's title. It keeps its id, fields and results.
     RenameDocument {
         document: DocumentId,
         name: String,

@@ -340,6 +340,7 @@ mod tests {
             expires_at: None,
             origin: None,
             by: None,
+            body: crate::state_machine::Body::Text,
         }
     }
 

@@ -8,7 +8,7 @@ use super::policies::{MemberPolicy, PolicyRecord};
 use super::records::Indexes;
 use super::sessions::Call;
 use super::snapshot::{Encoder, Slot};
-use super::state::{Author, Deletion, Document, Job, JobState, MemberRecord, Origin, State};
+use super::state::{Author, Body, Deletion, Document, Job, JobState, MemberRecord, Origin, State};
 use super::sums::{Fingerprint, Sums};
 use crate::naming::{distinct, friendly_name};
 use crate::program::Level;
@@ -383,7 +383,14 @@ impl StateMachine {
                 .edit_row(id, &|edit| edit.name = Some(name.clone()), changes)
                 .map(|()| Outcome::Done);
         };
-        self.insert_document(Document { name, ..known.clone() });
+
+        let renamed = match known.body {
+            Body::WordList { .. } => known.clone().into_word_list(name),
+            Body::Text | Body::Table => Document { name, ..known.clone() },
+        };
+        // The name of a word list is longer than its title.
+        check_name(&renamed.name).map_err(Rejection::Invalid)?;
+        self.insert_document(renamed);
         changes.push(Change::DocumentRenamed(id));
         Ok(Outcome::Done)
     }

@@ -136,7 +136,7 @@ pub enum Command {
     DeleteDocumentOnly {
         id: DocumentId,
     },
-    /// It belongs to a session, so that a late duplicate cannot undo a later one.
+    /// It belongs to a session, so that a late duplicate cannot undo a later one. For a word list, `name` is the new title.
     RenameDocument {
         call: Call,
         id: DocumentId,

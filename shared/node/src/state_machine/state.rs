@@ -55,7 +55,8 @@ impl State {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A stored text, table or word list. Its encoding is in [`migrate`](super::migrate), since earlier levels share it.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Document {
     pub id: DocumentId,
     pub name: String,
@@ -68,19 +69,38 @@ pub struct Document {
     pub origin: Option<Origin>,
     /// Who added it. Releases up to 0.2.0 (603609b) did not record that.
     pub by: Option<Author>,
+    pub body: Body,
+}
+
+/// What a document is. That is decided when it is written, and no new name changes it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Body {
+    Text,
+    /// The document stands for the table's rows. It has the size of their blocks, but only the catalogue lists those.
+    Table,
+    /// A list of lemmas or frequencies. Questions do not take it for one of the texts.
+    WordList {
+        title: String,
+    },
 }
 
 impl Document {
-    /// Whether a listed text stands for a table. It then has the size of the table's blocks, but only the catalogue has those.
     pub fn is_table(&self) -> bool {
-        self.blocks.is_empty() && self.bytes > 0
+        self.body == Body::Table
     }
 
-    /// The name of the list, if this is a list of lemmas or frequencies. Questions do not take such a list for one of the texts.
-    ///
-    /// Clients mark a list by its name alone, and it is stored that way.
+    /// The title, if this is a word list.
     pub fn word_list(&self) -> Option<&str> {
-        self.name.strip_prefix(base::WORD_LIST_PREFIX)
+        match &self.body {
+            Body::WordList { title } => Some(title),
+            Body::Text | Body::Table => None,
+        }
+    }
+
+    /// Makes it the word list with this title. It gets the name by which the HTTP API lists and selects that list.
+    pub(crate) fn into_word_list(self, title: String) -> Document {
+        let name = [base::WORD_LIST_PREFIX, &title].concat();
+        Document { name, body: Body::WordList { title }, ..self }
     }
 
     pub(super) fn new(
@@ -97,7 +117,7 @@ impl Document {
             Retention::Transient => Some(at + limits::TRANSIENT_DOCUMENT_AGE_MAX),
         };
         let bytes = blocks.iter().map(|block| u64::from(block.bytes)).sum();
-        Document { id, name, bytes, blocks, added_at: at, expires_at, origin, by }
+        Document { id, name, bytes, blocks, added_at: at, expires_at, origin, by, body: Body::Text }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::apply::{Change, Results, StateMachine};
 use super::command::Rejection;
-use super::state::{Author, Document};
+use super::state::{Author, Body, Document};
 use super::texts::Trashed;
 use crate::state_machine::NewText;
 use base::ids::DocumentId;
@@ -91,10 +91,12 @@ impl StateMachine {
             return self.delete_document(at, id, Results::Kept, changes);
         }
 
-        let blocks = Vec::new();
         match self.state.documents.get(&id) {
             None if earlier.is_some() => return Err(Rejection::NoDocument(id)),
-            None => self.add_document(Document { id, blocks, ..manifest.clone() }, changes)?,
+            None => {
+                let table = Document { id, blocks: Vec::new(), body: Body::Table, ..manifest.clone() };
+                self.add_document(table, changes)?;
+            }
             Some(known) => {
                 let origin = manifest.origin.clone().or(known.origin.clone());
                 self.insert_document(Document { bytes: manifest.bytes, origin, ..known.clone() });

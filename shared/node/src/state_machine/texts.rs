@@ -249,6 +249,9 @@ impl StateMachine {
 
         match uploaded {
             Some(Uploaded::New(text)) => self.add_document(text.into_document(at, by), changes)?,
+            Some(Uploaded::WordList { text, title }) => {
+                self.add_document(text.into_document(at, by).into_word_list(title), changes)?
+            }
             Some(Uploaded::Repeated { upload, text }) => self.end_upload(at, upload, text, changes),
             Some(Uploaded::Table(manifest, version)) => {
                 self.commit_table((at, by), manifest, version, changes)?

@@ -1,4 +1,4 @@
-//! The upload that a commit turns into a stored text or table.
+//! The upload that a commit turns into a stored text, table or word list.
 
 use super::{BlockRef, Command, Origin, Retention};
 use base::ids::DocumentId;
@@ -17,13 +17,17 @@ pub enum Uploaded {
     },
     /// The text is the hidden manifest of a table, with all its blocks.
     Table(NewText, TableVersion),
+    WordList {
+        text: NewText,
+        title: String,
+    },
 }
 
 impl Uploaded {
     /// The text that it adds.
     pub(crate) fn new_text(&self) -> Option<DocumentId> {
         match self {
-            Uploaded::New(text) => Some(text.id),
+            Uploaded::New(text) | Uploaded::WordList { text, .. } => Some(text.id),
             Uploaded::Table(_, version) if version.earlier.is_none() => Some(version.table),
             Uploaded::Table(..) | Uploaded::Repeated { .. } => None,
         }

@@ -110,6 +110,19 @@ pub(super) fn is_on_disk(cluster: &mut Cluster, node: NodeId, marker: &str) -> b
 }
 
 #[test]
+fn a_word_list_is_no_version_of_a_text_with_its_title_and_stays_a_list_when_renamed() {
+    let (mut cluster, nodes) = with_servers(899, 1);
+    store(&mut cluster, nodes[0], "verbs", b"We go.", by_name(&[])).unwrap();
+    let details = Upload { word_list: Some("verbs".to_owned()), ..by_name(&[]) };
+    let list = store(&mut cluster, nodes[0], "verbs", b"go -> went", details).unwrap();
+    assert_eq!(list.word_list(), Some("verbs"));
+
+    cluster.ask(nodes[0], Request::RenameDocument { document: list.id, name: "forms".into() }).unwrap();
+    assert_eq!(cluster.node(nodes[0]).state().documents[&list.id].word_list(), Some("forms"));
+    assert_eq!(counted(&cluster, nodes[0]), ["[wordraft word list] forms", "verbs"]);
+}
+
+#[test]
 fn replacements_at_three_members_at_once_always_leave_one_version_with_its_field() {
     let (mut cluster, nodes) = with_servers(900, 3);
     store(&mut cluster, nodes[0], "essay", b"draft", by_name(&[("class", "7b")])).unwrap();

@@ -55,6 +55,9 @@ pub struct Entry {
     /// The label of the table from which a text was read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub read_from: Option<String>,
+    /// The title of the list, if it is a list of lemmas or frequencies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub word_list: Option<String>,
     /// Whether it counts only once together with an equal text that precedes it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_copy: bool,
@@ -83,11 +86,7 @@ pub(crate) fn index_of(package: &mut Package) -> Result<Option<Vec<Entry>>, Refu
         file.take(limits::FILE_BYTES_MAX).read_to_end(&mut json)?;
     }
 
-    let mut index = parse_index(&json)?;
-    if name == migrate::INDEX {
-        migrate::convert(&mut index);
-    }
-
+    let index = parse_index(name, &json)?;
     let known: BTreeSet<&str> = index.iter().map(|entry| entry.file.as_str()).collect();
     let is_known = |name: &str| {
         known.contains(name) || is_for_people(name) || !crate::detection::containers::is_user_file(name)
@@ -96,8 +95,14 @@ pub(crate) fn index_of(package: &mut Package) -> Result<Option<Vec<Entry>>, Refu
     Ok(is_complete.then_some(index))
 }
 
-fn parse_index(json: &[u8]) -> Result<Vec<Entry>, Refusal> {
-    serde_json::from_slice(json).map_err(|error| Refusal::damaged(KIND, error))
+/// `name` is the one of [`INDEXES`] that the archive has.
+fn parse_index(name: &str, json: &[u8]) -> Result<Vec<Entry>, Refusal> {
+    let mut index: Vec<Entry> =
+        serde_json::from_slice(json).map_err(|error| Refusal::damaged(KIND, error))?;
+    if name == migrate::INDEX {
+        migrate::convert(&mut index);
+    }
+    Ok(index)
 }
 
 impl Reader<'_> {
@@ -135,6 +140,7 @@ impl Reader<'_> {
             labels,
             hand_in: entry.hand_in,
             table: entry.read_from,
+            word_list: entry.word_list,
             may_be_copy: entry.may_be_copy,
         }));
         Ok(self.texts.end(Metadata {

@@ -69,6 +69,8 @@ pub struct DownloadedText {
     pub hand_in: Option<HandIn>,
     /// The label of the table from which it was read.
     pub table: Option<String>,
+    /// The title of the list, if it is a list of lemmas or frequencies.
+    pub word_list: Option<String>,
     /// Whether it counts only once together with an equal text that precedes it.
     pub may_be_copy: bool,
 }

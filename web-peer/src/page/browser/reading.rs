@@ -217,6 +217,7 @@ async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, Js
         table: None,
         labels: None,
         may_be_copy: false,
+        word_list: None,
         hand_in: None,
     };
     let without_mark = match content {

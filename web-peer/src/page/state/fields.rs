@@ -356,6 +356,7 @@ pub mod tests {
             expires_at: None,
             origin: None,
             by: None,
+            body: node::state_machine::Body::Text,
         })
     }
 

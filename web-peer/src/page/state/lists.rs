@@ -66,6 +66,7 @@ mod tests {
             expires_at: None,
             origin: None,
             by: None,
+            body: node::state_machine::Body::Text,
         }
     }
 

@@ -6,7 +6,7 @@ use crate::page::browser::http::{parameters, use_fetched, use_revised};
 use api::{DocumentList, DocumentView, TableShare, TableSummary};
 use base::ids::DocumentId;
 use gloo_timers::callback::Timeout;
-use node::state_machine::Document;
+use node::state_machine::{Body, Document};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -112,5 +112,12 @@ pub fn use_row(model: &Model, given: Option<String>) -> Option<Option<DocumentVi
 pub fn document_of(model: &Model, row: &DocumentView) -> Option<Rc<Document>> {
     let table = model.table_of(row.id)?;
     let DocumentView { id, bytes, added_at, .. } = *row;
-    Some(Rc::new(Document { id, name: row.name.clone(), bytes, added_at, ..Document::clone(table) }))
+    Some(Rc::new(Document {
+        id,
+        name: row.name.clone(),
+        bytes,
+        added_at,
+        body: Body::Text,
+        ..Document::clone(table)
+    }))
 }

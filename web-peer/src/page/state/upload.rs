@@ -156,6 +156,7 @@ fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<D
             bytes: Some(content.size()),
             labels,
             table: text.table.clone(),
+            word_list: text.word_list.clone(),
             ..Details::new(placement, fields)
         };
         if container == Container::Download {

@@ -3,9 +3,9 @@
 use super::controller::{Controller, describe};
 use super::model::Model;
 use crate::page::browser::reading::{Found, InputFile, Plain, Reading};
-use api::WORD_LIST_PREFIX;
 use bridge::UploadOptions;
 use bridge::files::Choice;
+use catalogue::{Fields, Placement, Upload};
 use node::state_machine::Retention;
 
 /// The id and name of each list, without those that a command has sent for one question.
@@ -28,11 +28,14 @@ pub async fn store(controller: &Controller, mut file: InputFile) -> Result<Strin
         Ok([Found::Refused(why)]) => return Err(api::one_line(&why.message, &why.hint)),
         _ => return Err("it is not a single list".to_owned()),
     };
+
+    let details =
+        Upload { word_list: Some(file.name.clone()), ..Upload::new(Placement::ALONE, Fields::new()) };
     let options = UploadOptions {
-        name: [WORD_LIST_PREFIX, &file.name].concat(),
+        name: file.name,
         retention: Retention::Keep,
         origin: None,
-        details: None,
+        details: Some(Box::new(details)),
     };
     let client = controller.client().ok_or("this link is view-only")?;
     let uploaded = client.upload(content, options, |_| {}).await.map_err(|error| describe(&error))?;

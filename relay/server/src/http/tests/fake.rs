@@ -10,7 +10,7 @@ use node::api::{
 };
 use node::program::Level;
 use node::state_machine::{
-    Author, BlockRef, Document, Job, JobKind, JobOptions, JobResult, JobState, Retention, TableRange,
+    Author, BlockRef, Body, Document, Job, JobKind, JobOptions, JobResult, JobState, Retention, TableRange,
     TextFields, WorkerShare,
 };
 use node::wire::peer::{JobProgress, Stage};
@@ -41,6 +41,7 @@ struct Upload {
     name: String,
     retention: Retention,
     document: Option<DocumentId>,
+    body: Body,
     chunks: BTreeMap<u32, BlockRef>,
 }
 
@@ -79,7 +80,8 @@ impl FakeCluster {
         match request {
             Request::OpenUpload { name, retention, document } => {
                 let upload = UploadId::random(&mut self.rng);
-                self.uploads.insert(upload, Upload { name, retention, document, chunks: BTreeMap::new() });
+                let opened = Upload { name, retention, document, body: Body::Text, chunks: BTreeMap::new() };
+                self.uploads.insert(upload, opened);
                 Ok(Reply::UploadOpened { upload })
             }
             Request::UploadChunk { upload, position, hash, bytes } => {
@@ -89,7 +91,12 @@ impl FakeCluster {
                 self.blocks.insert(hash, bytes);
                 Ok(Reply::Done)
             }
-            Request::KeepUpload { upload } | Request::DescribeUpload { upload, .. } => {
+            Request::DescribeUpload { upload, details, .. } => {
+                let upload = self.uploads.get_mut(&upload).ok_or_else(not_found)?;
+                upload.body = details.word_list.map_or(Body::Text, |title| Body::WordList { title });
+                Ok(Reply::Done)
+            }
+            Request::KeepUpload { upload } => {
                 self.uploads.get(&upload).map(|_| Reply::Done).ok_or_else(not_found)
             }
             Request::FinishUpload { upload, .. } => self.finish_upload(upload),
@@ -229,7 +236,7 @@ impl FakeCluster {
     }
 
     fn finish_upload(&mut self, upload: UploadId) -> Answer {
-        let Upload { name, retention, document, chunks } =
+        let Upload { name, retention, document, body, chunks } =
             self.uploads.remove(&upload).ok_or_else(not_found)?;
         assert!(
             (0..).zip(chunks.keys()).all(|(expected, position)| expected == *position),
@@ -245,6 +252,7 @@ impl FakeCluster {
             expires_at: (retention == Retention::Transient).then(|| Time::from_millis(2)),
             origin: None,
             by: self.client.clone(),
+            body,
         };
         if self.removed.contains(&document.id) {
             return Err(not_found());

@@ -7,9 +7,10 @@ use crate::state_machine::{Document, Entry, Job, JobKind, Key};
 
 impl Document {
     pub(in crate::state_machine) fn fingerprint(&self) -> Fingerprint {
-        let Document { id, name, bytes, blocks, added_at, expires_at, origin, by } = self;
+        let Document { id, name, bytes, blocks, added_at, expires_at, origin, by, body: _ } = self;
         let first_fields = (id, name, bytes, blocks, added_at, expires_at);
         match (origin, by) {
+            _ if self.states_body() => Fingerprint::of("document", id, self),
             (None, None) => Fingerprint::of("document", id, &first_fields),
             (Some(_), None) => Fingerprint::of("document", id, &(first_fields, origin)),
             (_, Some(_)) => Fingerprint::of("document", id, self),

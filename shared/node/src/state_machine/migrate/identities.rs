@@ -2,16 +2,15 @@
 //!
 //! This file has those readers' rules, and applies them once. They must never change, since every member has to find the same.
 
-use crate::authorship::AUTHOR;
 use crate::state_machine::texts::Trashed;
 use crate::state_machine::{BlockRef, Change, Document, State, StateMachine, TextFields};
 use base::ids::DocumentId;
 use base::paths::{are_alike, last_part};
 use base::time::Time;
-use catalogue::TableOrigin;
 use catalogue::migrate::{
     Findings, HAND_IN, IMPORTING, REPLACED_BY, TABLE, is_named_after_field, is_own_field,
 };
+use catalogue::{AUTHOR, TableOrigin};
 use rows::labels::may_be_one_table;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +24,7 @@ impl StateMachine {
     /// It takes one step, so that no command meets a state that has both kinds of text.
     pub(super) fn convert_to_identities(&mut self, at: Time, changes: &mut Vec<Change>) {
         let findings = Reader(&self.state).findings();
+        self.convert_word_lists(changes);
 
         let has_reserved = |fields: &TextFields| !fields.keys().all(|name| is_own_field(name));
         let trashed = self.state.trash.iter().filter(|(_, text)| has_reserved(&text.fields));
@@ -42,6 +42,25 @@ impl StateMachine {
             }
         });
     }
+
+    fn convert_word_lists(&mut self, changes: &mut Vec<Change>) {
+        let lists: Vec<Document> = self.all_texts().filter_map(as_word_list).collect();
+        for list in lists {
+            let id = list.id;
+            if let Some(trashed) = self.set_trashed(id, None) {
+                self.set_trashed(id, Some(Trashed { document: list, ..trashed }));
+            } else {
+                self.insert_document(list);
+                changes.push(Change::DocumentRenamed(id));
+            }
+        }
+    }
+}
+
+/// Level 7 knew a word list by its name alone.
+fn as_word_list(text: &Document) -> Option<Document> {
+    let title = text.name.strip_prefix(base::WORD_LIST_PREFIX).filter(|_| !text.is_table())?;
+    Some(text.clone().into_word_list(title.to_owned()))
 }
 
 fn own_fields(mut fields: TextFields) -> TextFields {

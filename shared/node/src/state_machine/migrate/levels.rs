@@ -1,7 +1,7 @@
 //! What each level has added. A command is stored with the level that it needs, and any other label is refused, so a label never changes.
 
 use crate::program::Level;
-use crate::state_machine::{Command, KeyOperation, Origin};
+use crate::state_machine::{Command, KeyOperation, Origin, Uploaded};
 use words::Mode;
 
 /// The cluster remembers which program each member runs, and counts in the mode `words`.
@@ -16,7 +16,7 @@ pub const KEPT_RESULTS: Level = Level::new(5);
 pub const LOCALITY: Level = Level::new(6);
 /// Sources, versions, rounds and the trash are part of the state, and each change to them is one command.
 pub const CATALOGUE: Level = Level::new(7);
-/// Versions, copies and tables are recorded when a text is written, and no field is reserved for them.
+/// Versions, copies, tables and word lists are recorded when a text is written, and no field is reserved for them.
 pub const IDENTITIES: Level = Level::new(8);
 
 impl Command {
@@ -35,6 +35,11 @@ impl Command {
             | Command::Report { .. } => RETENTION,
             Command::DeleteDocumentOnly { .. } | Command::RenameDocument { .. } => KEPT_RESULTS,
             Command::DeleteTexts { .. } => IDENTITIES,
+            Command::Commit { uploaded, .. }
+                if matches!(uploaded.as_deref(), Some(Uploaded::WordList { .. })) =>
+            {
+                IDENTITIES
+            }
             Command::Commit { commit, .. } if commit.needs_identities() => IDENTITIES,
             Command::Commit { .. } | Command::Convert { .. } | Command::Evict { .. } => CATALOGUE,
             Command::ChangeKey { change, .. } => match change.operation {

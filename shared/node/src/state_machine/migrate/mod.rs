@@ -10,6 +10,7 @@
 //! From the floor until [`Level::TEXTS`], a cluster may have members of two releases. This program then serves everything but texts.
 
 mod digests;
+mod documents;
 mod identities;
 pub mod levels;
 mod rules;

@@ -6,7 +6,7 @@
 use crate::block::BlockRef;
 use crate::program::Level;
 use crate::state_machine::{
-    self, JobKind, JobOptions, JobState, Key, Keys, MemberRecord, Origin, Quarantined, STATE_VERSION,
+    self, Body, JobKind, JobOptions, JobState, Key, Keys, MemberRecord, Origin, Quarantined, STATE_VERSION,
     Sessions, State, Version,
 };
 use crate::steps::{Map, map_of};
@@ -162,7 +162,8 @@ fn document(
 ) -> (DocumentId, state_machine::Document) {
     let Document { id, name, bytes, blocks, added_at, expires_at, origin } = old;
     let origin = origin.into();
-    (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by: None })
+    let body = Body::Text;
+    (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by: None, body })
 }
 
 fn job((_, old): (JobId, Job<impl Into<JobKind>>)) -> (JobId, state_machine::Job) {

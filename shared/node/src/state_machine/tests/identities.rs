@@ -138,6 +138,20 @@ fn an_interrupted_import_stays_incomplete() {
 }
 
 #[test]
+fn a_name_makes_a_word_list_only_in_the_conversion() {
+    let name = [base::WORD_LIST_PREFIX, "verbs"].concat();
+    let mut room = Room::new();
+    let early = room.add(&name, "go -> went", &[]);
+    room.convert();
+    let late = room.add(&name, "be -> was", &[]);
+
+    let restored = StateMachine::restore(&room.machine.snapshot()).unwrap();
+    let [early, late] = [early, late].map(|text| &restored.state().documents[&document(text)]);
+    assert_eq!((&early.name, early.word_list()), (&name, Some("verbs")));
+    assert_eq!((&late.name, &late.body), (&name, &Body::Text));
+}
+
+#[test]
 fn a_late_command_with_a_reserved_field_is_refused() {
     let mut room = Room::new();
     let [old, new] = ["old", "new"].map(|words| room.add("a", words, &[]));

@@ -42,7 +42,7 @@ impl Reader<'_> {
             let mut content = self.budget.count_output(content);
             match name.as_str() {
                 name if INDEXES.contains(&name) => {
-                    for entry in parse_index(&load(&mut content, &mut self.permit)?)? {
+                    for entry in parse_index(name, &load(&mut content, &mut self.permit)?)? {
                         index.insert(entry.file.clone(), entry);
                     }
                 }

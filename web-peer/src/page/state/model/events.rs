@@ -102,8 +102,10 @@ impl Model {
             Event::DocumentAdded(document) => {
                 self.tables_changed +=
                     u32::from(document.is_table() && self.documents.contains_key(&document.id));
-                let is_list = document.word_list().is_some();
-                let all = if is_list { &mut self.word_lists } else { Rc::make_mut(&mut self.documents) };
+                let documents = Rc::make_mut(&mut self.documents);
+                // An upgrade of the cluster reports a word list that the page may have listed as a text.
+                documents.remove(&document.id);
+                let all = if document.word_list().is_some() { &mut self.word_lists } else { documents };
                 all.insert(document.id, Rc::new(*document));
             }
             Event::DocumentRemoved(id) => {

@@ -128,6 +128,9 @@ fn command(model: &Model, logged: &Command) -> String {
         Command::AddDocument { name, .. } | Command::AddText { name, .. } => format!("Add {name}"),
         Command::Commit { uploaded, .. } => match uploaded.as_deref() {
             Some(node::state_machine::Uploaded::New(text)) => format!("Add {}", text.name),
+            Some(node::state_machine::Uploaded::WordList { title, .. }) => {
+                format!("Add the word list {title}")
+            }
             _ => "Change the catalogue of texts".to_owned(),
         },
         Command::Convert { .. } => "Enter older texts in the catalogue".to_owned(),

@@ -2,7 +2,6 @@
 
 use crate::page::state::controller::{Controller, use_controller};
 use crate::page::widgets::markup::{value_in, warning};
-use api::Renaming;
 use base::ids::DocumentId;
 use node::api::Request;
 use web_sys::HtmlInputElement;
@@ -37,9 +36,8 @@ pub fn Rename(props: &Props) -> Html {
             let props = props.clone();
             let refusal = refusal.clone();
             let name = value_in(&input).trim().to_owned();
-            controller.spawn(async move |controller| {
-                refusal.set(rename(&controller, props, Renaming { name }).await.err())
-            });
+            controller
+                .spawn(async move |controller| refusal.set(rename(&controller, props, name).await.err()));
         }
     };
     let escape = props.on_close.filter_reform(|event: KeyboardEvent| (event.key() == "Escape").then_some(()));
@@ -53,13 +51,12 @@ pub fn Rename(props: &Props) -> Html {
     }
 }
 
-async fn rename(controller: &Controller, props: Props, to: Renaming) -> Result<(), String> {
-    if to.name.is_empty() {
+async fn rename(controller: &Controller, props: Props, name: String) -> Result<(), String> {
+    if name.is_empty() {
         return Err("A name cannot be empty.".to_owned());
     }
-    to.check(&props.name)?;
     for document in props.copies {
-        controller.change(Request::RenameDocument { document, name: to.name.clone() }).await?;
+        controller.change(Request::RenameDocument { document, name: name.clone() }).await?;
     }
     props.on_close.emit(());
     Ok(())
