@@ -32,7 +32,7 @@ pub struct KeptView {
     pub created_at: Time,
     /// When it was last used.
     pub used_at: Time,
-    /// The number of its texts, as of its last use.
+    /// The number of its texts and rows that count, as of its last use.
     pub texts: u64,
     /// Their size.
     pub bytes: u64,

@@ -39,11 +39,15 @@ impl Observation {
 
         let measures = node.measures();
         let texts = &node.state().documents;
+        // Relays copy a room again when its label changes, so during an upgrade this one must count as those of the earlier release do.
+        let machine = node.machine();
+        let counted = if machine.serves_texts() { machine.count_texts() } else { texts.len() as u64 };
+
         let contents = Contents {
             applied: measures.applied,
             store_bytes: measures.store_bytes,
             blocks_lacking: measures.safety.blocks_lacking_copies(),
-            texts: texts.len() as u64,
+            texts: counted,
             text_bytes: texts.values().map(|text| text.bytes).sum(),
             texts_lost: measures.texts_lost,
             texts_unavailable: measures.texts_unavailable,

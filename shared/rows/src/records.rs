@@ -33,7 +33,7 @@ pub struct TableRecord {
     pub groups: Vec<GroupRecord>,
     /// Serials are never used again.
     pub last_serial: u32,
-    /// With their earlier versions. Edits that are not in the blocks yet are not considered.
+    /// The number of current rows in its blocks, without later edits. Release 0.5.0 also counted their earlier versions.
     pub rows: u32,
     /// The size of the rows that count.
     pub bytes: u64,

@@ -41,6 +41,12 @@ impl Catalogue {
         self.texts.binary_search_by_key(&id, |text| text.id).ok().map(|at| &self.texts[at])
     }
 
+    /// The size of all its texts, tables and word lists, whether they count or not.
+    pub fn bytes(&self) -> u64 {
+        let tables = self.tables.stored.iter().map(|table| &table.text).chain(&self.tables.unreadable);
+        self.texts.iter().chain(tables).map(|text| text.bytes).sum()
+    }
+
     /// A text, a row or a table. See [`Tables::document`].
     pub fn any_text(&self, id: DocumentId) -> Option<Document> {
         let tables = &self.tables;

@@ -135,6 +135,15 @@ pub fn choose_within(
 }
 
 impl Catalogue {
+    /// The number of texts and rows that a question about the whole room uses.
+    pub fn count_texts(&self) -> usize {
+        let mut texts: Vec<&Document> = self.texts.iter().collect();
+        let mut rows = all_rows(&self.tables);
+        keep_permanent(&mut texts, &mut rows, &self.tables);
+        keep_each_once(&mut texts, &mut rows, self, &BTreeSet::new());
+        texts.len() + rows.iter().filter(|counts| **counts).count()
+    }
+
     /// The texts that any of these selections names, for a deletion or for new fields.
     ///
     /// It refuses a blank selection, a condition without a value, and a name that several sources have. `=` matches values as written.

@@ -273,7 +273,7 @@ pub fn manifest(cluster: Option<ClusterId>, index: Index, machine: &StateMachine
         index,
         digest: format!("{:016x}", machine.digest()),
         keys: keys.len() as u64,
-        texts: machine.count_texts(),
+        texts: machine.count_stored(),
         results: results as u64,
         program: env!("CARGO_PKG_VERSION").to_owned(),
         missing: Missing::default(),

@@ -49,7 +49,7 @@ impl RowEvents {
     async fn read(&self) -> Option<Arc<Tables>> {
         let texts = self.node.inspect(|node| {
             let machine = node.machine();
-            machine.catalogue().tables().next().map(|_| machine.count_texts())
+            machine.catalogue().tables().next().map(|_| machine.count_stored())
         });
         match texts.await? {
             None => Some(Arc::default()),

@@ -194,10 +194,10 @@ impl RoomHost {
         })
     }
 
-    /// The current number and bytes of the texts, if the room is awake.
+    /// The number of texts that count, and the bytes of all, if the room is awake.
     pub async fn size(&self, room: &RoomName) -> Option<(u64, u64)> {
         let node = self.state.lock().node(room)?.clone();
-        let texts = timeout(node.timeout_scale.of(SIZE_TIMEOUT), node.documents()).await.ok()?.ok()?;
-        Some((texts.len() as u64, texts.iter().map(|text| text.bytes).sum()))
+        let catalogue = timeout(node.timeout_scale.of(SIZE_TIMEOUT), node.catalogue()).await.ok()?.ok()?;
+        Some(long_work::run(|| (catalogue.count_texts() as u64, catalogue.bytes())))
     }
 }

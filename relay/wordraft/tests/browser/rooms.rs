@@ -315,3 +315,32 @@ async fn the_page_names_a_room_with_a_lost_essay_and_downloads_the_rest() {
     says(&tab, "#my-rooms", "MISSING.txt").await;
     tab.screenshot("room-in-trouble-listed").await;
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn my_rooms_the_list_and_the_filter_show_one_number_of_texts() {
+    let [relay] = start_all([Machine::local()]).await;
+    let created =
+        testkit::wordraft(&["rooms", "create", "class", "--json", "--relay", &relay.link()], b"").await;
+    let room = created.json()["room"].as_str().unwrap().to_owned();
+    let http =
+        Http::with_token(&format!("http://{}/api/v1/rooms/{room}", relay.address), &machine::token(SECRET));
+    for (parameters, content) in [
+        ("name=essay", "a draft"),
+        ("name=essay&replace=name", "the corrected essay"),
+        ("name=letter", "Dear Ash"),
+        ("name=post/letter", "Dear Ash"),
+        ("name=[wordraft word list] verbs", "go -> went"),
+        ("name=query&keep=false", "only for a count"),
+        ("name=t.csv&column=text&rows=true", "pupil,text\nAna,ferry\nBo,harbour\nCy,tide\nDev,gulls\n"),
+    ] {
+        http.post(&format!("documents?{parameters}"), content).await.unwrap().ok();
+    }
+
+    let browser = Browser::start().await;
+    let tab = browser.open(&format!("http://{}/r/{room}#{SECRET}", relay.address)).await;
+    says(&tab, ".side h2", "6 texts").await;
+    tab.until("document.querySelector('#remaining')?.textContent == 'All 6 texts'", TIMEOUT).await;
+    choose_in_menu(&tab, "#list-rooms").await;
+    says(&tab, "#my-rooms", "6 texts, last used").await;
+}

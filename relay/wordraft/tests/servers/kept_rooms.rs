@@ -123,6 +123,30 @@ fn long_text(seed: &str, bytes: usize) -> String {
 }
 
 #[tokio::test]
+async fn a_room_lists_the_number_of_texts_that_count_awake_and_asleep() {
+    let [relay] = start().await;
+    let [room, _] = create(&relay, "Español 7b").await;
+    let http = operator(&relay);
+    for (parameters, content) in [
+        ("name=essay", "a draft"),
+        ("name=essay&replace=name", "the corrected essay"),
+        ("name=letter", "Dear Ash"),
+        ("name=letter", "Dear Ash"),
+        ("name=[wordraft word list] verbs", "go -> went"),
+        ("name=query&keep=false", "only for a count"),
+        ("name=t.csv&column=text&rows=true", "pupil,text\nAna,ferry\nBo,harbor\nCy,tide\n"),
+        ("name=t.csv&column=text&rows=true&replace=name", "pupil,text\nAna,ferry\nBo,harbour\nCy,tide\n"),
+    ] {
+        http.post(&format!("rooms/{room}/documents?{parameters}"), content).await.unwrap().ok();
+    }
+
+    let listed = async || http.get("rooms").await.unwrap().ok().json()["rooms"][0]["kept"]["texts"].take();
+    assert_eq!(listed().await, 5);
+    see_asleep(&relay).await;
+    assert_eq!(listed().await, 5);
+}
+
+#[tokio::test]
 async fn a_room_sleeps_wakes_and_outlives_its_relay_within_the_limits() {
     let [mut relay] = start().await;
     let ([room, link], [empty, _]) = (create(&relay, "Español 7b").await, create(&relay, "empty").await);

@@ -10,6 +10,7 @@ use base::limits;
 use base::time::Time;
 use catalogue::{StoredTable, TableVersion};
 use rows::{RowEdit, RowSet};
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 impl StateMachine {
@@ -26,15 +27,55 @@ impl StateMachine {
         table.and_then(|id| self.stored_text(id)).unwrap_or(text)
     }
 
-    /// The number of texts outside the trash. A table stands for its rows.
+    /// The number of documents outside the trash, whether they count or not. A table stands for its current rows.
+    pub fn count_stored(&self) -> u64 {
+        self.state
+            .documents
+            .values()
+            .map(|text| if text.is_table() { self.current_rows(text.id) } else { 1 })
+            .sum()
+    }
+
+    /// The number of texts and rows that a question about the whole room uses.
+    ///
+    /// It reads no block, and only blocks say which rows are deleted or replaced. So it can be too low if such a row was a copy.
     pub fn count_texts(&self) -> u64 {
+        let identity = |text: &Document| self.identities().get(&text.id);
+        let is_earlier = |text: &Document| identity(text).is_some_and(|it| it.replaced_by.is_some());
+        let mut texts: Vec<&Document> = self.state.documents.values().collect();
+        texts.retain(|text| text.word_list().is_none() && !is_earlier(text));
+        if texts.iter().any(|text| text.expires_at.is_none()) {
+            texts.retain(|text| text.expires_at.is_none());
+        }
+
+        let mut sets_of_copies = BTreeSet::new();
+        let mut count = 0;
+        for text in texts {
+            if text.is_table() {
+                count += self.current_rows(text.id).saturating_sub(self.copied_rows(text.id));
+                continue;
+            }
+
+            let row = identity(text).and_then(|it| it.table.as_ref()?.row);
+            let repeats_row = row.is_some_and(|row| self.catalogue().table_of_row(row).is_some());
+            let is_first =
+                identity(text).and_then(|it| it.copies).is_none_or(|set| sets_of_copies.insert(set));
+            count += u64::from(is_first && !repeats_row);
+        }
+        count
+    }
+
+    fn current_rows(&self, table: DocumentId) -> u64 {
         let catalogue = self.catalogue();
-        let texts_in = |id: &DocumentId| {
-            let Some(table) = catalogue.table(*id) else { return 1 };
-            let deleted = catalogue.deleted_rows(*id).count();
-            u64::from(table.record.rows).saturating_sub(deleted as u64)
-        };
-        self.state.documents.keys().map(texts_in).sum()
+        let written = catalogue.table(table).map_or(0, |stored| stored.record.rows);
+        let deleted = catalogue.deleted_rows(table).count();
+        u64::from(written).saturating_sub(deleted as u64)
+    }
+
+    /// The number of a table's rows that repeat those of other tables outside the trash.
+    fn copied_rows(&self, table: DocumentId) -> u64 {
+        let runs = self.catalogue().copied_rows(table).iter();
+        runs.filter(|run| self.state.documents.contains_key(&run.table)).map(|run| u64::from(run.rows)).sum()
     }
 
     /// A table with its manifest.

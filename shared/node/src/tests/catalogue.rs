@@ -123,6 +123,24 @@ fn a_word_list_is_no_version_of_a_text_with_its_title_and_stays_a_list_when_rena
 }
 
 #[test]
+fn the_number_of_texts_leaves_out_earlier_versions_copies_word_lists_and_the_trash() {
+    let (mut cluster, nodes) = with_servers(898, 1);
+    let at = nodes[0];
+    let alone = || Upload::new(Placement::ALONE, Default::default());
+    store(&mut cluster, at, "essay", b"draft", by_name(&[])).unwrap();
+    store(&mut cluster, at, "essay", b"corrected", by_name(&[])).unwrap();
+    store(&mut cluster, at, "letter", b"Dear Ash", alone()).unwrap();
+    store(&mut cluster, at, "letter", b"Dear Ash", alone()).unwrap();
+    store(&mut cluster, at, "verbs", b"go -> went", Upload { word_list: Some("verbs".into()), ..alone() })
+        .unwrap();
+    store(&mut cluster, at, "note", b"a note", of_project("note", b"a note")).unwrap();
+    edit(&mut cluster, at, Edit::MissFiles(vec!["note".into()])).unwrap();
+
+    let machine = cluster.node(at).machine();
+    assert_eq!((machine.count_texts(), machine.count_stored()), (2, 5));
+}
+
+#[test]
 fn replacements_at_three_members_at_once_always_leave_one_version_with_its_field() {
     let (mut cluster, nodes) = with_servers(900, 3);
     store(&mut cluster, nodes[0], "essay", b"draft", by_name(&[("class", "7b")])).unwrap();

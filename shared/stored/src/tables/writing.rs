@@ -372,8 +372,7 @@ fn version_of(tables: &Tables, draft: Draft<'_>, groups: &[Placed]) -> ServiceRe
 
         let Columns { lengths, retired, .. } = &*group.columns;
         all_rows += lengths.len();
-        let gone = retired.values().filter(|how| !matches!(how, Retired::Replaced(_))).count();
-        record.rows += (lengths.len() - gone) as u32;
+        record.rows += (lengths.len() - retired.len()) as u32;
         record.bytes += lengths.iter().map(|length| u64::from(*length)).sum::<u64>();
         for (row, how) in retired {
             record.bytes -= u64::from(lengths[*row as usize]);

@@ -19,7 +19,7 @@ pub fn Explorer(props: &ModelProps) -> Html {
     use_own_answers(model.is_connected());
     use_summary_of_room(model);
     let is_listed = use_state(|| false);
-    let texts = plural((model.listed().len() + model.rows()) as u64, "text", "texts");
+    let texts = plural(model.number_of_texts() as u64, "text", "texts");
     let expanded = *is_listed;
     let toggle = move |_: MouseEvent| is_listed.set(!*is_listed);
     let folder = use_memo(model.texts_changed, |_| {
