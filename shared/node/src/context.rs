@@ -302,7 +302,7 @@ pub(super) struct Submission {
 /// What a client has said about its upload.
 #[derive(Clone, Debug)]
 pub(crate) struct Details {
-    pub upload: catalogue::Upload,
+    pub upload: Box<catalogue::Upload>,
     pub rights: catalogue::Rights,
 }
 

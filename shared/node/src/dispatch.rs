@@ -154,7 +154,7 @@ impl Node {
             Request::DescribeUpload { upload, details, rights } => {
                 self.upload(
                     id,
-                    UploadRequest::Describe { upload, details: Details { upload: *details, rights } },
+                    UploadRequest::Describe { upload, details: Details { upload: details, rights } },
                     ready,
                 );
             }

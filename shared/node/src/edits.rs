@@ -239,7 +239,7 @@ impl Work<'_, '_> {
         let mut version = version.clone();
         version.blocks.clear();
         version.home = None;
-        Uploaded::Table(NewText { blocks, ..upload.clone() }, version)
+        Uploaded::Table(NewText { blocks, ..upload.clone() }, Box::new(version))
     }
 
     fn commit(&mut self, Plan { mut commit, report }: Plan) -> Progress {

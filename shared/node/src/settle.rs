@@ -62,7 +62,7 @@ impl Node {
             }
         }
         for Arrival { request, text, details } in std::mem::take(&mut self.env.arrivals) {
-            self.edit(request, Wish::Upload(Box::new(text), details.upload), details.rights, ready);
+            self.edit(request, Wish::Upload(Box::new(text), *details.upload), details.rights, ready);
         }
         let applied = self.env.applied;
         let finished = self.proposals.advance(

@@ -25,7 +25,7 @@ pub enum Step {
         version: Version,
         name: String,
         id: DocumentId,
-        details: Upload,
+        details: Box<Upload>,
     },
     OpenRound,
     /// Lists the texts. The promises are those at its start.
@@ -87,14 +87,14 @@ impl Step {
         } else {
             Origin::Typed.of(mark(version.source))
         };
-        let details = Upload::new(Placement::File { file: None, intent: Intent::Replace }, fields);
+        let details = Box::new(Upload::new(Placement::File { file: None, intent: Intent::Replace }, fields));
         Step::Upload { version, name: version.source.to_string(), id: DocumentId::random(rng), details }
     }
 
     /// All essays have the same title.
     pub fn hand_in(version: Version, rng: &mut Rng) -> Step {
         let pupil = Pupil::new(BROWSER, &version.source.to_string());
-        let details = Upload::new(Placement::HandIn { round: 1, pupil }, Fields::new());
+        let details = Box::new(Upload::new(Placement::HandIn { round: 1, pupil }, Fields::new()));
         Step::Upload { version, name: "week 1/essay".to_owned(), id: DocumentId::random(rng), details }
     }
 
@@ -112,8 +112,13 @@ impl Step {
         };
         Some(match self {
             Step::Upload { version, name, id, details } => {
-                let request =
-                    upload_request(stage, upload, open(name, *id), details.clone(), version.content())?;
+                let request = upload_request(
+                    stage,
+                    upload,
+                    open(name, *id),
+                    Upload::clone(details),
+                    version.content(),
+                )?;
                 match version.source {
                     Source::Pupil(_) => Request::For {
                         client: Author { id: BROWSER, name: version.source.to_string() },
@@ -235,7 +240,7 @@ impl Library {
             );
             let id = DocumentId::random(&mut self.rng);
             self.folder.sent.insert(id, version.source);
-            steps.push(Step::Upload { version, name, id, details });
+            steps.push(Step::Upload { version, name, id, details: Box::new(details) });
             steps.push(Step::Edit(Edit::FinishFile(reading)));
         }
 

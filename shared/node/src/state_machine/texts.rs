@@ -254,7 +254,7 @@ impl StateMachine {
             }
             Some(Uploaded::Repeated { upload, text }) => self.end_upload(at, upload, text, changes),
             Some(Uploaded::Table(manifest, version)) => {
-                self.commit_table((at, by), manifest, version, changes)?
+                self.commit_table((at, by), manifest, *version, changes)?
             }
             None => {}
         }

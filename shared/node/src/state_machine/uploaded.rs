@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 /// The upload that a [commit](crate::state_machine::Command::Commit) ends.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[expect(clippy::large_enum_variant, reason = "a command has it in a box")]
 pub enum Uploaded {
     New(NewText),
     /// The stored `text` has the same blocks, so the upload's own id is never used.
@@ -16,7 +15,7 @@ pub enum Uploaded {
         text: DocumentId,
     },
     /// The text is the hidden manifest of a table, with all its blocks.
-    Table(NewText, TableVersion),
+    Table(NewText, Box<TableVersion>),
     WordList {
         text: NewText,
         title: String,

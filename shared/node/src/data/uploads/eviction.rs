@@ -10,11 +10,13 @@ use catalogue::{Placement, Rights};
 /// The time for members to delete the blocks, and to accept new ones.
 const EVICTION_TIME: Duration = Duration::from_secs(4);
 
-/// Contributors and pupils must not be able to erase what they may not even see.
+/// Contributors and pupils must not be able to erase what they may not even see. A word list erases nothing, since it is often sent for
+/// a single question.
 pub(super) fn is_allowed(context: &Context<'_>, details: &Details) -> bool {
     context.profile.permission == Permission::Manage
         && details.rights == Rights::All
         && !matches!(details.upload.placement, Placement::HandIn { .. })
+        && details.upload.word_list.is_none()
 }
 
 /// The chunks of the largest upload that has failed lately. Members keep them for a while, in case it is repeated.

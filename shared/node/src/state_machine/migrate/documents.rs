@@ -53,3 +53,33 @@ impl<'de> Deserialize<'de> for Document {
         Ok(Document { id, name, bytes, blocks, added_at, expires_at, origin, by, body })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state_machine::Retention;
+    use base::codec;
+    use base::ids::{Hash, NodeId};
+
+    #[test]
+    fn texts_and_tables_have_the_bytes_of_level_7_and_every_body_is_read_back() {
+        let id = DocumentId::from_bytes([1; 10]);
+        let blocks = vec![BlockRef { hash: Hash::of(b"words"), bytes: 5 }];
+        for by in [None, Some(Author { id: NodeId::from_bytes([2; 10]), name: "Ana".to_owned() })] {
+            let text =
+                Document::new(Time::ZERO, id, "a".to_owned(), blocks.clone(), Retention::Keep, None, by);
+            let table = Document { blocks: Vec::new(), body: Body::Table, ..text.clone() };
+            let list = text.clone().into_word_list("verbs".to_owned());
+
+            for document in [&text, &table] {
+                let Document { id, name, bytes, blocks, added_at, expires_at, origin, by, .. } = document;
+                let level_7 = (id, name, bytes, blocks, added_at, expires_at, origin, by);
+                assert_eq!(codec::encode(0, document), codec::encode(0, &level_7));
+            }
+            for document in [text, table, list] {
+                let bytes = codec::encode(0, &document);
+                assert_eq!(codec::decode(0, &bytes, bytes.len()), Ok(document));
+            }
+        }
+    }
+}
