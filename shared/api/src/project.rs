@@ -176,6 +176,8 @@ pub struct DoubtAnswer {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct DoubtAnswered {
+    /// The number of doubts that were settled.
+    pub answered: usize,
     /// Which typed fields could not be passed on.
     pub notes: Vec<String>,
 }

@@ -1,6 +1,6 @@
 //! One atomic change: what it expects of the state, and its steps. Commits are in the log, so the meaning of a step never changes.
 
-use crate::doubts::Unsettled;
+use crate::doubts::{Stage, Unsettled};
 use crate::fields::{is_same_name, named};
 use crate::migrate::{Comparison, is_own_field};
 use crate::records::{File, Folder, Place, Reading, Round, Why};
@@ -111,6 +111,8 @@ pub enum Step {
     Compared(Vec<(DocumentId, Comparison)>),
     /// An unknown file may continue these texts of the trash. They stay there until somebody has said whether it does.
     Hold(Vec<DocumentId>),
+    /// Holds all missing texts with typed fields, which may be too many for a list. Tables are not among them.
+    HoldMissingTexts,
     /// Writes the record of a project's doubt, or removes it.
     Unsettle {
         id: DocumentId,
@@ -143,6 +145,7 @@ impl Step {
             Step::KeepTrashFor { .. }
             | Step::Compared(_)
             | Step::Hold(_)
+            | Step::HoldMissingTexts
             | Step::Unsettle { .. }
             | Step::Withdraw { .. }
             | Step::Round(_)
@@ -307,7 +310,8 @@ impl Catalogue {
             }
             Step::TrashRows(_) => trash(self, Why::LeftFile),
             Step::Compared(found) => self.record_comparisons(&found, texts),
-            Step::Hold(missing) => self.hold(&missing),
+            Step::Hold(missing) => self.hold(missing),
+            Step::HoldMissingTexts => self.hold(self.missing_texts().collect()),
             Step::Unsettle { id, record } => self.set_unsettled(id, record, texts),
             Step::Withdraw { digest, stays_out: true } => self.withdrawn.insert(digest, ()),
             Step::Withdraw { digest, stays_out: false } => _ = self.withdrawn.remove(&digest),
@@ -377,8 +381,8 @@ impl Catalogue {
         self.leave_behind(&reading.path);
         self.drop_waiting(&reading.path, Some(reading), texts);
 
-        // A table that was admitted while its file was being read has yet to be stored.
-        let is_complete = !self.waiting_in(&reading.path).any(|(_, table)| table.is_admitted);
+        // A table whose doubt was settled while its file was being read has yet to be stored.
+        let is_complete = !self.waiting_in(&reading.path).any(|(_, table)| table.stage != Stage::Open);
         if let Some(file) = self.files.get_mut(&reading.path) {
             *file = File { is_complete, ..file_of(reading) };
         }

@@ -7,6 +7,7 @@ use crate::{Catalogue, Origin, Text, Texts, TextsMut};
 use base::ids::DocumentId;
 use base::paths::last_part;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// A list has at most this many doubts. Each is compared with all new files.
 const LISTED_MAX: usize = 32;
@@ -21,7 +22,7 @@ pub enum Unsettled {
     Missing,
     /// An unknown file may be the next version of this text, which therefore does not expire.
     MaybeRenamed,
-    /// The record has the id that the table would have got.
+    /// A table was not stored. Its unused id is the key of this record.
     Waiting(Box<WaitingTable>),
 }
 
@@ -33,8 +34,17 @@ pub struct WaitingTable {
     pub name: String,
     /// The stored table that has many of its rows. `None` if a person has deleted the table that its file had before.
     pub rival: Option<DocumentId>,
-    /// Whether it is settled that the table counts. The project then reads its file again.
-    pub is_admitted: bool,
+    pub stage: Stage,
+}
+
+/// How far the doubt about a waiting table has been settled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Stage {
+    Open,
+    /// The project has to read the file again. What the room has by then can raise another doubt.
+    ReadAgain,
+    /// The project has to read the file again, and the table then counts beside its rival.
+    KeepBoth,
 }
 
 /// What people are asked.
@@ -82,15 +92,46 @@ impl Unsettled {
         match self {
             Unsettled::Missing => false,
             Unsettled::MaybeRenamed => true,
-            Unsettled::Waiting(table) => !table.is_admitted,
+            Unsettled::Waiting(table) => table.stage == Stage::Open,
+        }
+    }
+}
+
+/// Finds records without going over the held texts, of which a large folder can leave very many.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct DoubtIndex {
+    pub missing: BTreeSet<DocumentId>,
+    waiting: BTreeSet<DocumentId>,
+}
+
+impl DoubtIndex {
+    pub fn update(&mut self, id: DocumentId, record: Option<&Unsettled>) {
+        self.missing.remove(&id);
+        self.waiting.remove(&id);
+        match record {
+            Some(Unsettled::Missing) => _ = self.missing.insert(id),
+            Some(Unsettled::Waiting(_)) => _ = self.waiting.insert(id),
+            Some(Unsettled::MaybeRenamed) | None => {}
         }
     }
 }
 
 impl Catalogue {
+    /// Every change of a record goes through here. Returns the former one.
+    pub(crate) fn write_unsettled(&mut self, id: DocumentId, record: Option<Unsettled>) -> Option<Unsettled> {
+        self.doubt_index.update(id, record.as_ref());
+        let former = self.unsettled.remove(&id);
+        if let Some(record) = record {
+            self.unsettled.insert(id, record);
+        }
+        former
+    }
+
     /// Whether a text of the trash must stay there until a doubt has been answered.
     pub(crate) fn is_held(&self, text: DocumentId) -> bool {
-        self.unsettled.get(&text) == Some(&Unsettled::MaybeRenamed)
+        let latest = self.source_of(text).and_then(|source| source.versions.last());
+        latest.is_some_and(|latest| self.unsettled.get(latest) == Some(&Unsettled::MaybeRenamed))
+            && self.why_trashed(text) != Some(Why::OldVersion)
     }
 
     /// Whether a text has a field that reading its file would not give again.
@@ -99,59 +140,62 @@ impl Catalogue {
     }
 
     pub(crate) fn waiting_tables(&self) -> impl Iterator<Item = (DocumentId, &WaitingTable)> {
-        self.unsettled.iter().filter_map(|(id, record)| Some((*id, record.waiting()?)))
+        self.doubt_index.waiting.iter().filter_map(|id| Some((*id, self.unsettled.get(id)?.waiting()?)))
     }
 
     pub(crate) fn waiting_in(&self, path: &str) -> impl Iterator<Item = (DocumentId, &WaitingTable)> {
         self.waiting_tables().filter(move |(_, table)| table.reading.path == path)
     }
 
-    /// Writes or removes a record. A rival's identity names the tables that wait beside it.
+    /// Writes or removes a record. The rival of a waiting table is touched, because its identity lists that table.
     pub(crate) fn set_unsettled(
         &mut self,
         id: DocumentId,
         record: Option<Unsettled>,
         texts: &mut dyn TextsMut,
     ) {
-        let former = self.unsettled.remove(&id);
+        let former = self.write_unsettled(id, record.clone());
         for table in former.iter().chain(&record).filter_map(Unsettled::waiting) {
             table.rival.into_iter().for_each(|rival| texts.touch(rival));
         }
-
-        let Some(record) = record else { return };
-        if let Some(table) = record.waiting() {
+        if let Some(table) = record.as_ref().and_then(Unsettled::waiting) {
             self.begin_reading(&table.reading);
         }
-        self.unsettled.insert(id, record);
     }
 
-    /// Notes which of the texts that have gone with their file may have typed fields. Those of a table's rows are only in its blocks.
+    /// Notes which of the texts that have gone with their file may have typed fields. Any table may, since the fields of its rows are not in the state.
     pub(crate) fn note_missing(&mut self, trashed: &[DocumentId], texts: &dyn Texts) {
         for &id in trashed {
             let is_latest = self.source_of(id).is_some_and(|source| source.versions.last() == Some(&id));
             let may_have_fields =
                 self.table(id).is_some() || texts.text(id).is_some_and(|text| self.has_own_fields(&text));
             if is_latest && may_have_fields && self.has_identities() {
-                self.unsettled.insert(id, Unsettled::Missing);
+                self.write_unsettled(id, Some(Unsettled::Missing));
             }
         }
+    }
+
+    /// The missing texts, without tables, about which nothing has been asked yet.
+    pub(crate) fn missing_texts(&self) -> impl Iterator<Item = DocumentId> {
+        self.doubt_index.missing.iter().copied().filter(|id| self.table(*id).is_none())
     }
 
     /// Opens the doubts about these texts, unless they have left the trash since the plan was made.
-    pub(crate) fn hold(&mut self, texts: &[DocumentId]) {
-        for &text in texts {
+    pub(crate) fn hold(&mut self, texts: Vec<DocumentId>) {
+        for text in texts {
             if self.why_trashed(text).is_some() {
-                self.unsettled.insert(text, Unsettled::MaybeRenamed);
+                self.write_unsettled(text, Some(Unsettled::MaybeRenamed));
             }
         }
     }
 
-    /// Forgets the waiting tables of a file, apart from those of its latest `reading`.
+    /// Forgets the waiting tables of a file, apart from those of its latest `reading`. If the file returns, it must be read again.
     pub(crate) fn drop_waiting(&mut self, path: &str, reading: Option<&Reading>, texts: &mut dyn TextsMut) {
         let outdated = self.waiting_in(path).filter(|(_, table)| Some(&table.reading) != reading);
         let outdated: Vec<DocumentId> = outdated.map(|(id, _)| id).collect();
         for id in outdated {
             self.set_unsettled(id, None, texts);
+            self.read_file_again(path);
         }
     }
 
@@ -165,10 +209,8 @@ impl Catalogue {
         let beside: Vec<(DocumentId, String)> =
             beside.map(|(id, table)| (id, table.reading.path.clone())).collect();
         for (id, path) in beside {
-            self.unsettled.remove(&id);
-            if let Some(file) = self.files.get_mut(&path) {
-                file.is_complete = false;
-            }
+            self.write_unsettled(id, None);
+            self.read_file_again(&path);
         }
     }
 

@@ -188,6 +188,8 @@ pub enum Edit {
         doubt: DocumentId,
         decision: Decision,
     },
+    /// Answers no to some of the doubts about missing files. It is repeated until its report has none.
+    DismissMissing,
 }
 
 /// A file of the project has a new path.
@@ -222,6 +224,8 @@ pub struct Report {
     pub is_withdrawn: bool,
     /// Why a table of a project was not stored. The room keeps this [doubt](crate::doubts).
     pub doubt: Option<Doubt>,
+    /// The number of doubts that were dismissed.
+    pub dismissed: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,6 @@
 //! The catalogue's tables, and the operations that keep them consistent with each other and with the texts.
 
-use crate::doubts::Unsettled;
+use crate::doubts::{DoubtIndex, Unsettled};
 use crate::migrate::{Conversion, is_own_field};
 use crate::records::{Entry, File, Folder, Place, Pupil, Round, Source, SourceId, Why};
 use crate::{
@@ -30,6 +30,8 @@ pub struct Catalogue {
     pub withdrawn: Table<Hash, ()>,
     /// The [doubts](crate::doubts) of the project.
     pub unsettled: Table<DocumentId, Unsettled>,
+    #[serde(skip)]
+    pub(crate) doubt_index: DoubtIndex,
     /// The entries that are tables.
     #[serde(skip)]
     pub(crate) tables: BTreeSet<DocumentId>,
@@ -77,6 +79,9 @@ impl Catalogue {
             self.trash.extend(entry.trashed.map(|(since, _)| (since, *id)));
             self.tables.extend(entry.table.as_ref().map(|_| *id));
             self.transcripts.extend(entry.labels.as_ref().map(|_| *id));
+        }
+        for (id, record) in self.unsettled.iter() {
+            self.doubt_index.update(*id, Some(record));
         }
     }
 
@@ -360,8 +365,13 @@ impl Catalogue {
 
     /// Lets a project read the file of this text again.
     pub(crate) fn read_again(&mut self, text: DocumentId) {
-        let path = self.place_of(text).path().map(str::to_owned);
-        if let Some(file) = path.and_then(|path| self.files.get_mut(&path)) {
+        if let Some(path) = self.place_of(text).path().map(str::to_owned) {
+            self.read_file_again(&path);
+        }
+    }
+
+    pub(crate) fn read_file_again(&mut self, path: &str) {
+        if let Some(file) = self.files.get_mut(&path.to_owned()) {
             file.is_complete = false;
         }
     }
@@ -374,7 +384,7 @@ impl Catalogue {
         }
 
         self.release_waiting(text);
-        self.unsettled.remove(&text);
+        self.write_unsettled(text, None);
         self.relations.remove(&text);
         let Some(Entry { source, trashed, table, .. }) = self.entries.remove(&text) else { return };
         self.transcripts.remove(&text);
@@ -408,7 +418,7 @@ impl Catalogue {
     pub(crate) fn take_from_trash(&mut self, text: DocumentId, texts: &mut dyn TextsMut) {
         if let Some((since, _)) = self.entry_mut(text).trashed.take() {
             self.trash.remove(&(since, text));
-            self.unsettled.remove(&text);
+            self.write_unsettled(text, None);
             texts.show(text);
         }
     }

@@ -47,7 +47,7 @@ pub enum Home {
     Project {
         reading: Reading,
         part: String,
-        /// It matters only if the table is new.
+        /// The planner reads the resemblance only if the table is new.
         resemblance: Resemblance,
     },
 }
@@ -70,7 +70,7 @@ impl Catalogue {
     }
 
     /// The tables outside the trash.
-    pub(crate) fn shown_tables(&self) -> Vec<DocumentId> {
+    pub fn shown_tables(&self) -> Vec<DocumentId> {
         self.tables().filter(|table| self.why_trashed(*table).is_none()).collect()
     }
 

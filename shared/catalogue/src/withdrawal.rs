@@ -17,7 +17,7 @@ pub(crate) fn digest_of_table(file: Hash, part: &str) -> Hash {
     Hash::of(&codec::encode(1, &(file, part)))
 }
 
-/// The digests of a deleted table's rows go with it. This one lets the project ask before a changed file brings those rows back.
+/// A deleted table takes the digests of its rows with it. The digest of its place lets the project ask before those rows come back.
 pub(crate) fn digest_of_place(path: &str, part: &str) -> Hash {
     Hash::of(&codec::encode(2, &(path, part)))
 }

@@ -35,7 +35,7 @@ fn question(OpenDoubt { kind, name, candidates, .. }: &OpenDoubt) -> String {
         }
         (DoubtKind::SecondExport, []) | (DoubtKind::DeletedTable, _) => {
             format!(
-                "{name} was deleted in the room, and its file has changed. Should all its rows count again?"
+                "{name} was deleted or replaced in the room, and its file has changed. Should all its rows count again?"
             )
         }
     }
@@ -84,5 +84,16 @@ pub async fn answer(
     let DoubtAnswer { id, yes, successor } = json(body, r#"send {"id":"ID","yes":true}"#)?;
     let decision = if yes { Decision::Yes(successor) } else { Decision::No };
 
-    Ok(Json(DoubtAnswered { notes: access.node.answer_doubt(id, decision).await? }))
+    Ok(Json(DoubtAnswered { answered: 1, notes: access.node.answer_doubt(id, decision).await? }))
+}
+
+/// Answer no to all doubts about missing files
+///
+/// Their texts then expire from the trash as usual.
+#[utoipa::path(
+    delete, path = "/project/doubts", tag = "texts", operation_id = "dismiss_doubts",
+    responses((status = 200, body = DoubtAnswered)),
+)]
+pub async fn dismiss(access: Access, _: NoParameters) -> ApiResult<Json<DoubtAnswered>> {
+    Ok(Json(DoubtAnswered { answered: access.node.dismiss_missing().await?, notes: Vec::new() }))
 }

@@ -151,7 +151,7 @@ fn described(state: &AppState) -> Described {
         .of_room_with_lists(Contribute, routes!(versions::make_current))
         .of_room_with_lists(Manage, routes!(trash::list, trash::change, trash::empty))
         .of_room_with_lists(Manage, routes!(project::show, project::change))
-        .of_room_with_lists(Manage, routes!(doubts::list, doubts::answer))
+        .of_room_with_lists(Manage, routes!(doubts::list, doubts::answer, doubts::dismiss))
         .of_room(View, routes!(documents::show))
         .of_room(Contribute, routes!(documents::rename, documents::remove))
         .of_room(Read, routes!(documents::content))

@@ -28,6 +28,11 @@ impl NodeHandle {
     /// A text that is being counted cannot go to the trash. If questions have started those counts, this waits for them.
     pub(crate) async fn edit(&self, edit: Edit, rights: Rights) -> ServiceResult<Report> {
         let may_trash = matches!(edit, Edit::MoveFiles(_) | Edit::MissFiles(_) | Edit::FinishFile(_));
+        if may_trash && self.has_deleted_rows().await {
+            // A table in the trash is not written again. If this fails, its deleted rows are erased with it.
+            let _best_effort = self.erase_deleted_rows().await;
+        }
+
         let request = Request::Edit { edit: Box::new(edit), rights };
         let reply = match self.request(request.clone()).await {
             Err(error) if error.code == ErrorCode::Conflict && may_trash => {
@@ -66,6 +71,26 @@ impl NodeHandle {
         let catalogue = self.catalogue().await?;
         long_work::run_async(tables::change_trash(self, &self.columns(), &catalogue.tables, ids, restores))
             .await
+    }
+
+    /// Whether the blocks of a table outside the trash still have deleted rows.
+    async fn has_deleted_rows(&self) -> bool {
+        let look = self.inspect(|node| {
+            let catalogue = node.machine().catalogue();
+            catalogue.shown_tables().into_iter().any(|table| catalogue.deleted_rows(table).next().is_some())
+        });
+        look.await == Some(true)
+    }
+
+    /// Answers no to all doubts about missing files, and returns their number.
+    pub(crate) async fn dismiss_missing(&self) -> ServiceResult<usize> {
+        let mut all = 0;
+        loop {
+            match self.edit(Edit::DismissMissing, Rights::All).await?.dismissed {
+                0 => return Ok(all),
+                more => all += more,
+            }
+        }
     }
 
     /// See [`tables::answer_doubt`].

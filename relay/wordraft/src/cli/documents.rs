@@ -97,7 +97,11 @@ enum Command {
         keep_results: bool,
     },
     /// List what a project could not decide by itself, such as whether a new file continues a missing one
-    Doubts,
+    Doubts {
+        /// Answer no to all doubts about missing files
+        #[arg(long)]
+        dismiss: bool,
+    },
     /// Answer one of those doubts
     Answer {
         /// Its id, as `documents doubts` shows it
@@ -181,7 +185,8 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         Command::Rm { which, keep_results } => {
             remove(&client, &Deletion { documents: which, keep_results }, output).await
         }
-        Command::Doubts => project_doubts::list(&client, output).await,
+        Command::Doubts { dismiss: false } => project_doubts::list(&client, output).await,
+        Command::Doubts { dismiss: true } => project_doubts::dismiss(&client, output).await,
         Command::Answer { id, reply, successor } => {
             project_doubts::answer(&client, id, reply, successor.as_deref(), output).await
         }

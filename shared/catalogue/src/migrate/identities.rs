@@ -35,6 +35,7 @@ impl Commit {
                     | Step::TrashRows(_)
                     | Step::Compared(_)
                     | Step::Hold(_)
+                    | Step::HoldMissingTexts
                     | Step::Unsettle { .. }
                     | Step::Withdraw { .. }
             )

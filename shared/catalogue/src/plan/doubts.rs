@@ -2,35 +2,47 @@
 
 use super::{Candidate, Planner};
 use crate::commit::Lookup;
-use crate::doubts::{Decision, Unsettled, WaitingTable};
+use crate::doubts::{Decision, Stage, Unsettled, WaitingTable};
 use crate::fields::Inheritance;
 use crate::identity::{self, Doubt, Evidence};
 use crate::records::{Place, Reading};
 use crate::withdrawal::{digest_of_place, digest_of_table};
-use crate::{Refusal, Resemblance, Step, Text};
+use crate::{BATCH_MAX, Refusal, Resemblance, Step, Text};
 use base::ids::DocumentId;
 
 impl<'a> Planner<'a> {
-    /// Holds the missing texts of which an unknown one may be the next version. The `displaced` ones have had its place.
-    ///
-    /// `tables` is set if the unknown one is a table.
-    pub(super) fn doubt_missing(&mut self, displaced: &[Text<'a>], tables: Option<&Resemblance>) {
-        let mut suspects = Vec::new();
-        for text in displaced {
-            self.steps.push(Step::Place { text: text.id, place: Place::Loose });
-            suspects.push(text.id);
+    /// Holds the missing texts with typed fields, because an unknown text may continue one of them. The `displaced` texts are in the trash,
+    /// and had the place of the unknown one.
+    pub(super) fn doubt_missing_texts(&mut self, displaced: &[Text<'a>]) {
+        self.displace(displaced);
+        self.hold(
+            displaced.iter().filter(|text| self.catalogue.has_own_fields(text)).map(|text| text.id).collect(),
+        );
+        if self.catalogue.missing_texts().next().is_some() {
+            self.steps.push(Step::HoldMissingTexts);
         }
-        let missing = self.catalogue.unsettled.iter().filter(|(_, record)| **record == Unsettled::Missing);
-        suspects.extend(missing.map(|(id, _)| *id));
+    }
 
-        suspects.retain(|id| {
-            let is_of_same_kind = self.catalogue.table(*id).is_some() == tables.is_some();
-            let has_fields = self.texts.text(*id).is_some_and(|text| self.catalogue.has_own_fields(&text))
-                || tables.is_some_and(|tables| tables.with_typed_rows.contains(id));
-            is_of_same_kind && has_fields
-        });
-        if !suspects.is_empty() {
-            self.steps.push(Step::Hold(suspects));
+    /// Like [`Planner::doubt_missing_texts`], for an unknown table.
+    fn doubt_missing_tables(&mut self, displaced: &[Text<'a>], resemblance: &Resemblance) {
+        self.displace(displaced);
+        let is_suspect = |table: &DocumentId| {
+            self.catalogue.doubt_index.missing.contains(table) || displaced.iter().any(|old| old.id == *table)
+        };
+        let has_typed_fields = |table: &DocumentId| {
+            resemblance.with_typed_rows.contains(table)
+                || self.texts.text(*table).is_some_and(|table| self.catalogue.has_own_fields(&table))
+        };
+        self.hold(self.catalogue.tables().filter(is_suspect).filter(has_typed_fields).collect());
+    }
+
+    fn displace(&mut self, texts: &[Text<'_>]) {
+        self.steps.extend(texts.iter().map(|text| Step::Place { text: text.id, place: Place::Loose }));
+    }
+
+    fn hold(&mut self, texts: Vec<DocumentId>) {
+        if !texts.is_empty() {
+            self.steps.push(Step::Hold(texts));
         }
     }
 
@@ -54,27 +66,32 @@ impl<'a> Planner<'a> {
         resemblance: &Resemblance,
     ) -> Result<bool, Refusal> {
         let waiting = self.waiting_at(reading, part);
-        let was_deleted = digest_of_place(&reading.path, part);
-        if !waiting.is_some_and(|(_, table)| table.is_admitted) {
-            if self.stays_out(digest_of_table(reading.content, part)) {
-                return Ok(false);
-            }
+        let id = waiting.map_or(table, |(id, _)| id);
+        let place = digest_of_place(&reading.path, part);
 
+        // The file of a deleted table may have been renamed, and may change later.
+        if self.stays_out(digest_of_table(reading.content, part)) {
+            self.steps.push(Step::Withdraw { digest: place, stays_out: true });
+            self.steps.push(Step::Unsettle { id, record: None });
+            return Ok(false);
+        }
+        if self.is_withdrawn(place) {
+            self.make_wait(id, new, (reading, part), None);
+            return Ok(false);
+        }
+
+        if waiting.is_none_or(|(_, table)| table.stage != Stage::KeepBoth) {
             self.check_no_table_has_appeared(&resemblance.compared)?;
-            let rival = resemblance.table.map(|id| self.text(id).ok_or(Refusal::TableChanged)).transpose()?;
-            if rival.is_some() || self.is_withdrawn(was_deleted) {
-                let id = waiting.map_or(table, |(id, _)| id);
-                self.make_wait(id, new, (reading, part), rival);
+            if let Some(rival) = resemblance.table {
+                let rival = self.text(rival).ok_or(Refusal::TableChanged)?;
+                self.make_wait(id, new, (reading, part), Some(rival));
                 return Ok(false);
             }
         }
 
-        if self.is_withdrawn(was_deleted) {
-            self.steps.push(Step::Withdraw { digest: was_deleted, stays_out: false });
-        }
         let mut displaced = self.at_place(reading.place_of(part), new);
         displaced.retain(|old| self.catalogue.table(old.id).is_some());
-        self.doubt_missing(&displaced, Some(resemblance));
+        self.doubt_missing_tables(&displaced, resemblance);
         Ok(true)
     }
 
@@ -90,7 +107,7 @@ impl<'a> Planner<'a> {
             part: part.to_owned(),
             name: new.text.name.to_owned(),
             rival: rival.map(|rival| rival.id),
-            is_admitted: false,
+            stage: Stage::Open,
         };
 
         // A table of the trash competes with nothing, so it simply continues. Its rows are paired when the file is read again.
@@ -117,7 +134,7 @@ impl<'a> Planner<'a> {
             part: waiting.part.clone(),
             reading: waiting.reading.clone(),
         });
-        waiting.is_admitted = true;
+        waiting.stage = Stage::ReadAgain;
     }
 
     pub(super) fn answer(&mut self, id: DocumentId, decision: Decision) -> Result<(), Refusal> {
@@ -129,7 +146,7 @@ impl<'a> Planner<'a> {
                 }
                 None
             }
-            Some(Unsettled::Waiting(table)) if !table.is_admitted => {
+            Some(Unsettled::Waiting(table)) if table.stage == Stage::Open => {
                 let table = self.settle_table(WaitingTable::clone(table), decision != Decision::No);
                 table.map(|table| Unsettled::Waiting(Box::new(table)))
             }
@@ -139,7 +156,14 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
-    /// Returns the table if it is to count.
+    /// Answers no to the next doubts about missing files. The report has their number.
+    pub(super) fn dismiss_missing(&mut self) {
+        let held = self.catalogue.unsettled.iter().filter(|(_, record)| **record == Unsettled::MaybeRenamed);
+        self.steps.extend(held.take(BATCH_MAX).map(|(&id, _)| Step::Unsettle { id, record: None }));
+        self.report.dismissed = self.steps.len();
+    }
+
+    /// Returns the new record of a waiting table, or `None` if the table stays out.
     fn settle_table(&mut self, mut table: WaitingTable, is_yes: bool) -> Option<WaitingTable> {
         match (table.rival, is_yes) {
             (Some(rival), true) => {
@@ -153,7 +177,12 @@ impl<'a> Planner<'a> {
                 }
                 self.continue_in_file(rival, &mut table);
             }
-            (Some(_), false) | (None, true) => table.is_admitted = true,
+            (Some(_), false) => table.stage = Stage::KeepBoth,
+            (None, true) => {
+                let digest = digest_of_place(&table.reading.path, &table.part);
+                self.steps.push(Step::Withdraw { digest, stays_out: false });
+                table.stage = Stage::ReadAgain;
+            }
             (None, false) => {
                 let digest = digest_of_table(table.reading.content, &table.part);
                 self.steps.push(Step::Withdraw { digest, stays_out: true });

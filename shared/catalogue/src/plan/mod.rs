@@ -128,6 +128,7 @@ impl<'a> Planner<'a> {
             Edit::Adopt { reading, texts } => self.adopt(reading, texts),
             Edit::FinishFile(reading) => self.push_removal(Step::FileRead(reading.clone()))?,
             Edit::Answer { doubt, decision } => self.answer(*doubt, *decision)?,
+            Edit::DismissMissing => self.dismiss_missing(),
             Edit::RecordComparisons(found) => self.steps.push(Step::Compared(found.clone())),
         }
         Ok(self.finish())

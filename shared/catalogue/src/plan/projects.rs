@@ -45,7 +45,7 @@ impl<'a> Planner<'a> {
         // Another file may have taken the name of a deleted one, so only its content brings a text back from the trash.
         let displaced: Vec<Text<'a>> = rivals.extract_if(.., |old| self.is_displaced(old, new)).collect();
         if rivals.is_empty() || !displaced.is_empty() {
-            self.doubt_missing(&displaced, None);
+            self.doubt_missing_texts(&displaced);
         }
 
         // A text that returns to its file brings its fields and versions.

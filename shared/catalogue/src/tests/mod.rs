@@ -246,6 +246,7 @@ impl Room {
     }
 
     fn edit(&mut self, edit: Edit) -> Result<Report, Refusal> {
+        self.uploads += 1;
         let plan = Planner::new(&self.catalogue, &self.shelf, self.rights).edit(&edit)?;
         assert!(self.catalogue.admits(&plan.commit, None, &self.shelf));
         Ok(self.apply(plan))

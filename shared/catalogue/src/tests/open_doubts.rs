@@ -244,3 +244,54 @@ fn the_changed_file_of_a_deleted_table_counts_only_if_somebody_says_so() {
     answer(&mut room, Decision::Yes(None));
     assert!(import(&mut room, &reading("survey", "friday"), None).is_some());
 }
+
+#[test]
+fn a_deleted_table_is_asked_about_under_a_new_name_and_before_any_rival() {
+    let mut room = Room::new();
+    let table = import(&mut room, &reading("survey", "monday"), None).unwrap();
+    room.delete(table);
+    let other = import(&mut room, &reading("other", "sunday"), None);
+
+    assert_eq!(import(&mut room, &reading("renamed", "monday"), None), None);
+    assert_eq!(import(&mut room, &reading("renamed", "friday"), other), None);
+    assert_eq!(doubts(&room)[0].kind, DoubtKind::DeletedTable);
+    answer(&mut room, Decision::Yes(None));
+    assert_eq!(import(&mut room, &reading("renamed", "friday"), other), None);
+    assert_eq!(doubts(&room)[0].kind, DoubtKind::SecondExport);
+}
+
+#[test]
+fn of_two_exports_that_both_replace_the_first_only_the_later_counts() {
+    let (mut room, first) = with_second_export();
+    assert_eq!(import(&mut room, &reading("third", "sunday"), Some(first)), None);
+    answer(&mut room, Decision::Yes(None));
+    answer(&mut room, Decision::Yes(None));
+
+    assert_eq!(room.catalogue.place_of(first).path(), Some("third"));
+    assert_eq!(import(&mut room, &reading("second", "friday"), Some(first)), None);
+    assert!(doubts(&room).is_empty());
+}
+
+#[test]
+fn a_workbook_that_was_away_is_read_again_for_its_waiting_sheet() {
+    let (mut room, first) = with_second_export();
+    let workbook = reading("second", "friday");
+    let sheet = Placement::Project { reading: workbook.clone(), part: "notes".to_owned() };
+    room.upload("second/notes", "a text", sheet, Fields::new());
+    room.edit(Edit::FinishFile(workbook)).unwrap();
+
+    room.edit(Edit::MissFiles(vec!["second".to_owned()])).unwrap();
+    assert!(room.catalogue.identity(first).unwrap().waiting_tables.is_empty());
+    assert!(!room.catalogue.files["second"].is_complete);
+}
+
+#[test]
+fn the_doubts_about_all_missing_files_can_be_dismissed_at_once() {
+    let mut room = coded_project();
+    follow(&mut room, &[("a", "more ants"), ("b", "bees")]);
+    follow(&mut room, &[("c", "cats")]);
+    assert!(expired_in_a_year(&room).is_empty());
+
+    assert_eq!(room.edit(Edit::DismissMissing).unwrap().dismissed, 2);
+    assert_eq!(expired_in_a_year(&room).len(), 3);
+}

@@ -11,12 +11,14 @@ use crate::{Cluster, ServiceResult, request_error};
 use base::ids::DocumentId;
 use catalogue::doubts::{Decision, DoubtKind};
 use catalogue::{Answer, Edit, Home, Place, Query, Rights};
-use node::api::{ErrorCode, Reply, Request};
+use node::api::{ErrorCode, ListedTable, Reply, Request};
 use rows::{Likeness, Pairing, Table, Tally};
+use std::sync::Arc;
 
 /// If the `draft` is a new table of a project, compares the rows of its `file` with those of all other tables, for the planner.
 pub(super) async fn add_resemblance<C: Cluster>(
     cluster: &C,
+    cache: &ColumnCache,
     tables: &Tables,
     file: &Pairing,
     draft: &mut Draft<'_>,
@@ -41,51 +43,78 @@ pub(super) async fn add_resemblance<C: Cluster>(
     });
     found.table = counting.next().map(|(stored, _)| stored.text.id);
 
+    let mut agreeing = Vec::new();
+    cache
+        .trashed
+        .lock()
+        .retain(|manifest, _| tables.trashed.iter().any(|it| it.stored.manifest == *manifest));
     for listed in &tables.trashed {
-        let table = read_trashed(cluster, listed).await?;
-        if table.as_ref().is_none_or(has_typed_rows) {
+        let theirs = summary_of(cluster, cache, listed).await?;
+        if theirs.as_ref().is_none_or(|theirs| theirs.has_typed_rows) {
             found.with_typed_rows.push(listed.id);
         }
 
-        // The table that has had this very place comes first. One that counts comes next, since its rows would count twice.
-        let Some(theirs) = table.map(|table| Likeness::of(table.digests())) else { continue };
-        let has_had_place = listed.place == place;
-        let agrees = own.shares_rows_with(&theirs) || has_had_place && own.content == theirs.content;
-        if agrees && (has_had_place || found.table.is_none() && !is_copy) {
+        let Some(theirs) = theirs else { continue };
+        let shares_rows = own.shares_rows_with(&theirs.likeness);
+        if listed.place == place && (shares_rows || own.content == theirs.likeness.content) {
             found.table = Some(listed.id);
+        } else if shares_rows && listed.place.path() != place.path() {
+            agreeing.push(listed.id);
         }
     }
+
+    // A table from another place continues only if nothing else can be meant. Otherwise its typed fields raise a doubt.
+    if let [only] = agreeing[..]
+        && !is_copy
+    {
+        found.table.get_or_insert(only);
+    }
     Ok(())
+}
+
+/// What the comparison needs of a table in the trash, where it does not change.
+#[derive(Debug)]
+pub(super) struct Summary {
+    likeness: Likeness,
+    has_typed_rows: bool,
+}
+
+/// The result is `None` if one of the table's blocks is lost.
+async fn summary_of<C: Cluster>(
+    cluster: &C,
+    cache: &ColumnCache,
+    listed: &ListedTable,
+) -> ServiceResult<Option<Arc<Summary>>> {
+    let known = cache.trashed.lock().get(&listed.stored.manifest).cloned();
+    if known.is_some() {
+        return Ok(known);
+    }
+
+    let Some(table) = read_trashed(cluster, listed).await? else { return Ok(None) };
+    let summary =
+        Arc::new(Summary { likeness: Likeness::of(table.digests()), has_typed_rows: has_typed_rows(&table) });
+    cache.trashed.lock().insert(listed.stored.manifest, summary.clone());
+    Ok(Some(summary))
 }
 
 fn has_typed_rows(table: &Table) -> bool {
     table.groups.iter().any(|group| !group.columns.typed.is_empty())
 }
 
-/// Settles a doubt of the project. A missing file that has only one candidate needs no `successor`. Returns notes on fields that were lost.
+/// Settles a doubt of the project. A missing file that has only one candidate needs no successor. Returns notes on fields that were lost.
 pub async fn answer_doubt<C: Cluster>(
     cluster: &C,
     cache: &ColumnCache,
     doubt: DocumentId,
     mut decision: Decision,
 ) -> ServiceResult<Vec<String>> {
-    let Reply::Catalogue(Answer::Doubts(open)) =
-        cluster.send(Request::ReadCatalogue { query: Query::Doubts }).await?
-    else {
-        return Err(unexpected_reply());
-    };
-    let missing = open.doubts.iter().find(|open| open.id == doubt && open.kind == DoubtKind::MissingFile);
+    if decision == Decision::Yes(None) {
+        decision = Decision::Yes(only_successor(cluster, doubt).await?);
+    }
 
     // The rows go first. If the answer itself is then lost, the doubt stays open and can be answered again.
     let mut tally = Tally::default();
-    if let (Some(missing), Decision::Yes(successor)) = (missing, &mut decision) {
-        if let [(only, _)] = missing.candidates[..] {
-            successor.get_or_insert(only);
-        }
-        let successor = successor.ok_or_else(|| {
-            let message = format!("no single new file is certain to be meant for {}", missing.name);
-            request_error(ErrorCode::BadRequest, message, "name the one that is its new version")
-        })?;
+    if let Decision::Yes(Some(successor)) = decision {
         tally = pass_on_rows(cluster, cache, doubt, successor).await?;
     }
 
@@ -94,6 +123,23 @@ pub async fn answer_doubt<C: Cluster>(
         return Err(unexpected_reply());
     };
     Ok(api::notes_on_fields(&[], &report.fields_left_behind).into_iter().chain(notes_on(&tally)).collect())
+}
+
+/// The one candidate of a doubt about a missing file. Any other doubt needs none.
+async fn only_successor<C: Cluster>(cluster: &C, doubt: DocumentId) -> ServiceResult<Option<DocumentId>> {
+    let Reply::Catalogue(Answer::Doubts(open)) =
+        cluster.send(Request::ReadCatalogue { query: Query::Doubts }).await?
+    else {
+        return Err(unexpected_reply());
+    };
+    let missing = open.doubts.iter().find(|open| open.id == doubt && open.kind == DoubtKind::MissingFile);
+    let Some(missing) = missing else { return Ok(None) };
+    if let [(only, _)] = missing.candidates[..] {
+        return Ok(Some(only));
+    }
+
+    let message = format!("no single new file is certain to be meant for {}", missing.name);
+    Err(request_error(ErrorCode::BadRequest, message, "name the one that is its new version"))
 }
 
 /// Gives the rows of a project's table the typed values of a `missing` one. Nothing happens if either is no such table.

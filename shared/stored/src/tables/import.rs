@@ -271,7 +271,7 @@ impl<C: Cluster> Import<C> {
                 rows.pass_on_fields(&mut draft.table, &self.new, &mut tally);
                 draft.former_rows = rows.ids();
             }
-            add_resemblance(&self.cluster, tables, &self.pairing, &mut draft).await?;
+            add_resemblance(&self.cluster, &self.cache, tables, &self.pairing, &mut draft).await?;
             if is_repeated && !imported.is_unchanged {
                 return Err(reused_key());
             }

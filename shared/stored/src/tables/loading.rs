@@ -1,10 +1,11 @@
 //! Reads the list of texts, and the columns of the tables in it.
 
+use super::doubts::Summary;
 use super::{StoredTable, Tables, malformed};
 use crate::chosen::AllFields;
 use crate::cluster::{joined, read_each, unexpected_reply};
 use crate::{Catalogue, Cluster, ServiceResult, migrate};
-use base::ids::Hash;
+use base::ids::{DocumentId, Hash};
 use catalogue::Place;
 use node::api::{ErrorCode, ListedTable, Reply, Request, RequestError, TableListing};
 use node::identities::Identities;
@@ -18,13 +19,19 @@ use std::sync::Arc;
 /// Where tables change faster than they can be read, they count as unreadable in the end.
 const ATTEMPTS_MAX: usize = 5;
 
-/// Decoded columns, by the hashes of their blocks. It has those of the tables that were read last.
+/// What was read of a room's tables.
 #[derive(Debug, Default)]
-pub struct ColumnCache(Mutex<BTreeMap<Vec<Hash>, Arc<Columns>>>);
+pub struct ColumnCache {
+    /// The decoded columns of the tables that were read last, by the hashes of their blocks.
+    columns: Mutex<BTreeMap<Vec<Hash>, Arc<Columns>>>,
+    /// The summaries of tables in the trash, by their manifests.
+    pub(super) trashed: Mutex<BTreeMap<DocumentId, Arc<Summary>>>,
+}
 
 impl ColumnCache {
     pub fn clear(&self) {
-        self.0.lock().clear();
+        self.columns.lock().clear();
+        self.trashed.lock().clear();
     }
 }
 
@@ -92,7 +99,7 @@ impl Listing {
             }
         }
 
-        *cache.0.lock() = known;
+        *cache.columns.lock() = known;
         tables.comparisons = migrate::compare(
             &listing.uncompared,
             (&tables.stored, &mut sources),
@@ -146,7 +153,7 @@ async fn read_columns<C: Cluster>(
     let mut blocks: Vec<BlockRef> = Vec::new();
     for group in 0..record.groups.len() {
         let key: Vec<Hash> = blocks_of(group).iter().map(|block| block.hash).collect();
-        let known = cache.0.lock().get(&key).cloned();
+        let known = cache.columns.lock().get(&key).cloned();
         if known.is_none() {
             missing.push(group);
             blocks.extend(blocks_of(group));

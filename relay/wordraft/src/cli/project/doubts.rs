@@ -5,6 +5,7 @@ use crate::cli::documents;
 use crate::cli::failure::Failure;
 use crate::cli::link::Link;
 use crate::cli::output::{self, Output, printable};
+use crate::cli::size::counted;
 use crate::cli::text_table::{self, left};
 use api::client::{Method, Request};
 use api::{DoubtAnswer, DoubtAnswered, DoubtList, DoubtReason, DoubtView};
@@ -34,6 +35,14 @@ pub async fn list(client: &Client, output: &mut Output) -> Result<(), Failure> {
         print_message!("{} more are listed once these have been answered.", list.total - list.doubts.len());
     }
     Ok(())
+}
+
+pub async fn dismiss(client: &Client, output: &mut Output) -> Result<(), Failure> {
+    let done: DoubtAnswered = client.fetch(Request::new(Method::DELETE, ROUTE)).await?;
+    if output.is_json() {
+        return output.json(&done);
+    }
+    output.line(format_args!("Dismissed {}", counted(done.answered as u64, "doubt")))
 }
 
 /// `successor` is the id or the name of a missing file's new version.
@@ -84,14 +93,11 @@ pub struct Asking {
     put_off: BTreeSet<DocumentId>,
     /// The doubt whose prompt is on the screen, with the line that will answer it.
     prompted: Option<(DoubtView, Receiver<String>)>,
+    /// Whether a table was waiting at the last look. An answer on the page then gives the project work.
+    pub has_waiting_table: bool,
 }
 
 impl Asking {
-    /// Whether the room had open doubts at the last look. Somebody may answer them elsewhere.
-    pub fn has_open(&self) -> bool {
-        !self.shown.is_empty()
-    }
-
     /// Prints the doubts that are new, and prompts for one if somebody can answer.
     pub async fn ask(&mut self, client: &Client, link: &Link) -> Result<(), Failure> {
         let DoubtList { doubts, .. } = client.get(ROUTE).await?;
@@ -101,14 +107,17 @@ impl Asking {
             print_how_to_answer(doubt, link);
         }
         self.shown = doubts.iter().map(|doubt| doubt.id).collect();
+        self.has_waiting_table = doubts.iter().any(|doubt| doubt.kind != DoubtReason::MissingFile);
 
-        // One thread at a time reads the terminal. If its doubt was answered elsewhere, its line goes to the next one.
         let is_current = |(prompted, _): &(DoubtView, _)| doubts.contains(prompted);
         if !can_prompt || self.prompted.as_ref().is_some_and(is_current) {
             return Ok(());
         }
         if let Some(next) = doubts.into_iter().find(|doubt| !self.put_off.contains(&doubt.id)) {
-            let line = self.prompted.take().map_or_else(read_line, |(_, line)| line);
+            // One thread at a time reads the terminal. A line that it has read already was meant for another prompt, and is dropped.
+            let reading =
+                self.prompted.take().filter(|(_, line)| line.try_recv() == Err(TryRecvError::Empty));
+            let line = reading.map_or_else(read_line, |(_, line)| line);
             prompt(&next);
             self.prompted = Some((next, line));
         }

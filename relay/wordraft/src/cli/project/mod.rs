@@ -51,7 +51,7 @@ const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(3);
 /// This often, the room is compared with an unchanged folder too, in case someone has deleted a text.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 
-/// The same interval while a doubt is open, since its answer can admit a table.
+/// The room is compared this often while a table waits, so that an answer on the page soon takes effect.
 const DOUBT_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Renames are told from edits best once all have been made. But a file that keeps growing holds back the others only for this many scans.
@@ -199,7 +199,7 @@ impl Project {
             let scan = block_in_place(|| self.scanner.scan(&mut self.cache.stamps));
             let mut pause = PAUSE.max(10 * started.elapsed().min(CHECK_INTERVAL / 10));
 
-            let interval = if asking.has_open() { DOUBT_INTERVAL } else { CHECK_INTERVAL };
+            let interval = if asking.has_waiting_table { DOUBT_INTERVAL } else { CHECK_INTERVAL };
             let is_done = |listing: &Listing| {
                 mirrored.as_ref().is_some_and(|(done, at)| done == listing && at.elapsed() < interval)
             };

@@ -6,6 +6,7 @@ use crate::page::state::controller::use_controller;
 use crate::page::state::model::ModelProps;
 use api::{DoubtAnswer, DoubtAnswered, DoubtList, DoubtReason, DoubtView};
 use base::ids::DocumentId;
+use gloo_timers::callback::Interval;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -13,6 +14,9 @@ const ROUTE: &str = "project/doubts";
 
 /// More would push the answers off the screen.
 const SHOWN_MAX: usize = 3;
+
+/// Some doubts begin or end without a change of any text, so the page of a project also looks this often.
+const INTERVAL_MS: u32 = 10_000;
 
 /// The label of each button, with its answer.
 fn choices(doubt: &DoubtView) -> Vec<(String, DoubtAnswer)> {
@@ -43,27 +47,34 @@ pub fn ProjectDoubts(ModelProps { model }: &ModelProps) -> Html {
     let list = use_state_eq(DoubtList::default);
     let answers = use_state(|| 0u32);
     let is_sending = use_state(|| false);
-    use_effect_with((model.texts_changed, *answers), {
+
+    // Other rooms are asked only once, in case a project has lost all its texts.
+    let revision = model.is_project().then_some(model.texts_changed);
+    use_effect_with((revision, *answers), {
         let list = list.setter();
         move |_| {
-            spawn_local(async move {
-                if let Ok(new) = call("GET", ROUTE, None).await {
-                    list.set(new);
-                }
-            });
+            let load = move || {
+                let list = list.clone();
+                spawn_local(async move {
+                    call("GET", ROUTE, None).await.into_iter().for_each(|new| list.set(new))
+                });
+            };
+            load();
+            let timer = revision.map(|_| Interval::new(INTERVAL_MS, load));
+            move || drop(timer)
         }
     });
 
-    let button = |(label, answer): (String, DoubtAnswer)| {
+    let button = |label: String, method: &'static str, body: Option<String>| {
         let answers = answers.clone();
         let set_sending = is_sending.setter();
         let onclick = controller.on_click(move |controller| {
-            let body = serde_json::to_string(&answer).ok();
+            let body = body.clone();
             let answers = answers.clone();
             let set_sending = set_sending.clone();
             set_sending.set(true);
             controller.spawn(async move |controller| {
-                match call::<DoubtAnswered>("PATCH", ROUTE, body).await {
+                match call::<DoubtAnswered>(method, ROUTE, body).await {
                     Ok(answered) => answered
                         .notes
                         .into_iter()
@@ -76,11 +87,13 @@ pub fn ProjectDoubts(ModelProps { model }: &ModelProps) -> Html {
         });
         html! { <button {onclick} disabled={*is_sending}>{ label }</button> }
     };
+    let choice =
+        |(label, answer): (String, DoubtAnswer)| button(label, "PATCH", serde_json::to_string(&answer).ok());
     let ask = |doubt: &DoubtView| {
         html! {
             <div class="suggestion">
                 <p>{ &doubt.question }</p>
-                { for choices(doubt).into_iter().map(button) }
+                { for choices(doubt).into_iter().map(choice) }
             </div>
         }
     };
@@ -91,7 +104,12 @@ pub fn ProjectDoubts(ModelProps { model }: &ModelProps) -> Html {
             <section id="project-doubts" aria-label="Questions about the folder">
                 { for list.doubts.iter().take(SHOWN_MAX).map(ask) }
                 if more > 0 {
-                    <p class="quiet">{ format!("{} will follow.", plural(more, "more question", "more questions")) }</p>
+                    <div class="suggestion">
+                        <p>{ format!("{} will follow.", plural(more, "more question", "more questions")) }</p>
+                        if list.doubts.iter().any(|doubt| doubt.kind == DoubtReason::MissingFile) {
+                            { button("No to all missing files".to_owned(), "DELETE", None) }
+                        }
+                    </div>
                 }
             </section>
         }
