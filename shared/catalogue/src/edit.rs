@@ -1,5 +1,6 @@
 //! What clients ask for, and what they are told.
 
+use crate::doubts::Decision;
 use crate::identity::{Doubt, InDoubt, Intent};
 use crate::migrate::Comparison;
 use crate::records::{Folder, Pupil, Reading, Round, RoundKey, RoundState};
@@ -46,6 +47,8 @@ pub struct Upload {
     pub labels: Option<Bytes>,
     /// The label of the table from which it was read.
     pub table: Option<Box<Label>>,
+    /// Its title, if it is a list of lemmas or frequencies. The list is then named after that.
+    pub word_list: Option<String>,
     /// If it is a table: all its rows that are copies.
     pub copied_rows: Vec<CopiedRows>,
     /// If it is a table: the texts that go to the trash, because they were its rows.
@@ -61,6 +64,7 @@ impl Upload {
             bytes: None,
             labels: None,
             table: None,
+            word_list: None,
             copied_rows: Vec::new(),
             former_rows: Vec::new(),
         }
@@ -149,6 +153,13 @@ pub enum Edit {
     /// All texts of the file have been uploaded or adopted.
     FinishFile(Reading),
     RecordComparisons(Vec<(DocumentId, Comparison)>),
+    /// Settles a doubt of the project.
+    Answer {
+        doubt: DocumentId,
+        decision: Decision,
+    },
+    /// Answers no to some of the doubts about missing files. It is repeated until its report has none.
+    DismissMissing,
 }
 
 /// A file of the project has a new path.
@@ -181,6 +192,10 @@ pub struct Report {
     pub round: Option<Round>,
     /// Whether the upload stays out of its project, because a person has deleted that text.
     pub is_withdrawn: bool,
+    /// Why a table of a project was not stored. The room keeps this [doubt](crate::doubts).
+    pub doubt: Option<Doubt>,
+    /// The number of doubts that were dismissed.
+    pub dismissed: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -217,6 +232,10 @@ pub enum Refusal {
     PeriodTooLong,
     #[error("the table has changed since it was read")]
     TableChanged,
+    #[error("the project has no open question with the id {0}")]
+    NoDoubt(DocumentId),
+    #[error("the new version must be a text of the project, and a table only if the missing one is")]
+    NoSuccessor,
     #[error("{0}")]
     InDoubt(Doubt),
 }

@@ -3,8 +3,8 @@
 use crate::records::{Place, SourceId};
 use crate::{Catalogue, TextsMut};
 use base::ids::DocumentId;
-use rows::CopiedRows;
 use rows::labels::Label;
+use rows::{CopiedRows, RowSet};
 use serde::{Deserialize, Serialize};
 
 /// Most texts have none of this, and no record.
@@ -16,6 +16,8 @@ pub struct Relations {
     pub copied_rows: Vec<CopiedRows>,
     /// Whether an earlier release has stored it, and it has yet to be [compared](crate::migrate::Comparison) with the room's tables.
     pub is_uncompared: bool,
+    /// The rows of this table that large deletions have taken, and that its blocks still have. Each set has the stamp of an edit.
+    pub deleted_rows: Vec<(u64, RowSet)>,
 }
 
 /// Names a set of equal texts, of which a question uses one.
@@ -40,6 +42,10 @@ pub struct Identity {
     pub copies: Option<CopySet>,
     pub table: Option<TableOrigin>,
     pub hand_in: Option<HandedIn>,
+    /// Whether a project keeps it equal to a file.
+    pub is_in_project: bool,
+    /// The names of the project's tables that have many of this one's rows, and do not count yet.
+    pub waiting_tables: Vec<String>,
 }
 
 /// Where a text was handed in.
@@ -64,6 +70,11 @@ impl Catalogue {
             if let Place::HandIn { round, .. } = self.sources[&entry.source].place {
                 identity.hand_in = Some(HandedIn { round, pupil: entry.source.0 });
             }
+            identity.is_in_project = self.place_of(text).path().is_some();
+            if entry.table.is_some() {
+                let beside = self.waiting_tables().filter(|(_, table)| table.rival == Some(text));
+                identity.waiting_tables = beside.map(|(_, table)| table.name.clone()).collect();
+            }
         }
         (identity != Identity::default()).then_some(identity)
     }
@@ -82,12 +93,17 @@ impl Catalogue {
         texts: &mut dyn TextsMut,
         change: &dyn Fn(&mut Relations),
     ) {
+        self.change_relations(text, change);
+        texts.touch(text);
+    }
+
+    /// Like [`Catalogue::relate`], for a change that leaves the text's identity as it is.
+    pub(crate) fn change_relations(&mut self, text: DocumentId, change: &dyn Fn(&mut Relations)) {
         let mut relations = self.relations.remove(&text).unwrap_or_default();
         change(&mut relations);
         if relations != Relations::default() {
             self.relations.insert(text, relations);
         }
-        texts.touch(text);
     }
 
     /// Must be called when a source has other versions or another place.

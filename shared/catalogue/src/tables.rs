@@ -3,7 +3,7 @@
 
 use crate::{Catalogue, Reading, TextsMut};
 use base::ids::{DocumentId, Hash};
-use rows::{RowEdit, TableRecord, rows_of, serial_of};
+use rows::{RowEdit, RowSet, TableRecord, rows_of, serial_of};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -39,19 +39,39 @@ pub enum Home {
     File {
         /// The digest of its absolute path, if that is known.
         file: Option<Hash>,
-        /// The tables with which it was compared. Its commit fails when another one with its name or its file has appeared.
+        /// The tables with which it was compared. Its commit fails when a rival has appeared since.
         compared: Vec<DocumentId>,
+        /// Whether any table with the same rows is a rival, and not only one with its name or its file.
+        asks_about_rows: bool,
     },
     Project {
         reading: Reading,
         part: String,
+        /// The planner reads the resemblance only if the table is new.
+        resemblance: Resemblance,
     },
+}
+
+/// What the blocks of a room's tables say about a new table of its project.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Resemblance {
+    /// The tables outside the trash with which it was compared.
+    pub compared: Vec<DocumentId>,
+    /// The table that has many of its rows. It may be in the trash.
+    pub table: Option<DocumentId>,
+    /// The tables in the trash whose rows have typed fields, or cannot be read.
+    pub with_typed_rows: Vec<DocumentId>,
 }
 
 impl Catalogue {
     /// Includes those in the trash.
     pub fn tables(&self) -> impl Iterator<Item = DocumentId> {
         self.tables.iter().copied()
+    }
+
+    /// The tables outside the trash.
+    pub fn shown_tables(&self) -> Vec<DocumentId> {
+        self.tables().filter(|table| self.why_trashed(*table).is_none()).collect()
     }
 
     pub fn table(&self, id: DocumentId) -> Option<&StoredTable> {
@@ -62,12 +82,35 @@ impl Catalogue {
     pub fn table_of_row(&self, row: DocumentId) -> Option<DocumentId> {
         let table = *self.tables.range(rows_of(row)).next()?;
         self.table(table)?.record.group_of(serial_of(table, row))?;
-        let is_deleted = self.row_edits.get(&row).is_some_and(|edit| edit.is_deleted);
+        let is_deleted = self.row_edits.get(&row).is_some_and(|edit| edit.is_deleted)
+            || self.deleted_sets(table).any(|set| set.contains(row));
         (!is_deleted && self.why_trashed(table).is_none()).then_some(table)
     }
 
     pub fn edits_of(&self, table: DocumentId) -> impl Iterator<Item = (&DocumentId, &RowEdit)> {
         self.row_edits.range(rows_of(table))
+    }
+
+    /// What large deletions have taken of a table since its blocks were written. Small ones are among its edits.
+    pub fn deleted_sets(&self, table: DocumentId) -> impl Iterator<Item = &RowSet> {
+        self.relations
+            .get(&table)
+            .into_iter()
+            .flat_map(|relations| &relations.deleted_rows)
+            .map(|(_, set)| set)
+    }
+
+    /// The rows that were deleted since the table's blocks were written. Two deletions may have named the same one.
+    pub fn deleted_rows(&self, table: DocumentId) -> impl Iterator<Item = DocumentId> {
+        let edited = self.edits_of(table).filter(|(_, edit)| edit.is_deleted).map(|(row, _)| *row);
+        edited.chain(self.deleted_sets(table).flat_map(RowSet::rows))
+    }
+
+    /// The caller has checked that the table exists.
+    pub fn delete_rows(&mut self, rows: &RowSet) {
+        self.settings.last_edit += 1;
+        let stamp = self.settings.last_edit;
+        self.change_relations(rows.table, &|relations| relations.deleted_rows.push((stamp, rows.clone())));
     }
 
     pub fn last_edit(&self) -> u64 {
@@ -94,6 +137,9 @@ impl Catalogue {
         for row in edits.map(|(row, _)| *row).collect::<Vec<_>>() {
             self.row_edits.remove(&row);
         }
+        self.change_relations(table, &|relations| {
+            relations.deleted_rows.retain(|(stamp, _)| *stamp > folded)
+        });
     }
 
     /// Gives a text the blocks of a table, and erases those that it had.

@@ -3,6 +3,7 @@
 //! A version is planned from the table as it was read, and its commit names that. If another one came first, it is planned again.
 
 mod changes;
+mod doubts;
 mod events;
 mod fitting;
 mod import;
@@ -11,7 +12,8 @@ mod rivals;
 mod trash;
 mod writing;
 
-pub use changes::{delete_rows, describe_rows, make_current, needs_tidying, tidy};
+pub use changes::{describe_rows, make_current, needs_tidying, tidy};
+pub use doubts::answer_doubt;
 pub use import::{FromDownload, Import, Imported, NewTable};
 pub use loading::{ColumnCache, Listing};
 pub use trash::{change_trash, trashed_rows};
@@ -21,16 +23,16 @@ use crate::{Cluster, ServiceResult, request_error};
 use base::ids::{DocumentId, Hash};
 use base::time::{Duration, Time};
 use bytes::Bytes;
-use catalogue::Place;
 use catalogue::migrate::Comparison;
 use node::api::{ErrorCode, ListedTable, RequestError};
-use node::state_machine::{BlockRef, Document};
+use node::state_machine::{BlockRef, Body, Document};
 use questions::row_groups::{RowList, Rows, Slot, Standing};
 use rows::labels::Label;
 use rows::{Malformed, Retired, Texts};
 use std::sync::Arc;
 
-/// A change to more rows of a table goes straight into its blocks. Fewer are edits in the replicated state, which need no disk space.
+/// A change to so many rows of a table is an edit for each in the replicated state. The fields of more go straight into the blocks, and
+/// their deletion is one [`rows::RowSet`].
 pub const EDITED_ROWS_MAX: usize = 200;
 
 #[derive(Debug, Default)]
@@ -40,7 +42,8 @@ pub struct Tables {
     pub rows: Arc<RowList>,
     /// Those of whose columns a block cannot be read now.
     pub unreadable: Vec<Document>,
-    trashed: Vec<(DocumentId, Place)>,
+    /// Their columns are read only when a project has a new table.
+    trashed: Vec<ListedTable>,
     /// The comparison of old tables that this reader has made, and that the room has yet to [record](crate::migrate).
     pub(crate) comparisons: Vec<(DocumentId, Comparison)>,
     /// The stamp of the latest edit that `rows` has.
@@ -146,6 +149,7 @@ impl Tables {
             expires_at: of_table.expires_at,
             origin: of_table.origin.clone(),
             by: of_table.by.clone(),
+            body: Body::Text,
         }
     }
 

@@ -28,6 +28,7 @@ pub struct Extracted {
 pub struct Downloaded {
     pub hand_in: Option<DownloadedHandIn>,
     pub table: Option<Label>,
+    pub word_list: Option<String>,
     pub may_be_copy: bool,
 }
 
@@ -73,7 +74,7 @@ impl Downloaded {
             key: round_key.map(RoundKey),
             pupil: Pupil { browser, name: pupil },
         });
-        Downloaded { hand_in, table: text.table, may_be_copy: text.may_be_copy }
+        Downloaded { hand_in, table: text.table, word_list: text.word_list, may_be_copy: text.may_be_copy }
     }
 }
 

@@ -13,6 +13,8 @@ pub struct Placing {
     pub target: Target,
     /// The fields that a person has given.
     pub fields: TextFields,
+    /// The title of the list, if the file is a word list.
+    pub word_list: Option<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -35,7 +37,7 @@ impl Placing {
     /// Describes a file of which nothing is known. Its texts replace none.
     pub fn new(rights: Rights) -> Placing {
         let target = Target::File { file: None, intent: Intent::Add(InDoubt::KeepBoth) };
-        Placing { rights, target, fields: TextFields::new() }
+        Placing { rights, target, fields: TextFields::new(), word_list: None }
     }
 
     /// Describes a text to the catalogue. `read` is `None` if its bytes are stored unchanged.
@@ -46,11 +48,13 @@ impl Placing {
             bytes: part.bytes,
             labels: read.and_then(|read| read.labels.clone()),
             table: part.table.clone(),
+            word_list: self.word_list.clone(),
             ..Upload::new(self.placement(part), self.fields(part, own))
         };
 
         if let Some(known) = read.and_then(|read| read.downloaded.as_deref()) {
             upload.table = known.table.clone().map(Box::new);
+            upload.word_list.clone_from(&known.word_list);
             self.restore(&mut upload.placement, part, known);
         }
         upload

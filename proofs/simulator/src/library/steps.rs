@@ -25,7 +25,7 @@ pub enum Step {
         version: Version,
         name: String,
         id: DocumentId,
-        details: Upload,
+        details: Box<Upload>,
     },
     OpenRound,
     /// Lists the texts. The promises are those at its start.
@@ -33,6 +33,8 @@ pub enum Step {
     /// Compares the folder with the room's files.
     Compare,
     Edit(Edit),
+    /// Lists the project's doubts, to answer them.
+    FindDoubts,
     /// Looks for a file's text, to type a field.
     FindFile(Version),
     Mark(DocumentId, Source),
@@ -85,14 +87,14 @@ impl Step {
         } else {
             Origin::Typed.of(mark(version.source))
         };
-        let details = Upload::new(Placement::File { file: None, intent: Intent::Replace }, fields);
+        let details = Box::new(Upload::new(Placement::File { file: None, intent: Intent::Replace }, fields));
         Step::Upload { version, name: version.source.to_string(), id: DocumentId::random(rng), details }
     }
 
     /// All essays have the same title.
     pub fn hand_in(version: Version, rng: &mut Rng) -> Step {
         let pupil = Pupil::new(BROWSER, &version.source.to_string());
-        let details = Upload::new(Placement::HandIn { round: 1, pupil }, Fields::new());
+        let details = Box::new(Upload::new(Placement::HandIn { round: 1, pupil }, Fields::new()));
         Step::Upload { version, name: "week 1/essay".to_owned(), id: DocumentId::random(rng), details }
     }
 
@@ -110,8 +112,13 @@ impl Step {
         };
         Some(match self {
             Step::Upload { version, name, id, details } => {
-                let request =
-                    upload_request(stage, upload, open(name, *id), details.clone(), version.content())?;
+                let request = upload_request(
+                    stage,
+                    upload,
+                    open(name, *id),
+                    Upload::clone(details),
+                    version.content(),
+                )?;
                 match version.source {
                     Source::Pupil(_) => Request::For {
                         client: Author { id: BROWSER, name: version.source.to_string() },
@@ -130,7 +137,9 @@ impl Step {
                 let options = JobOptions { mode: Mode::Whitespace, top: 1, verify: 1 };
                 Request::SubmitJob { job: Some(*job), documents: vec![*id], options, kind: JobKind::Words }
             }
-            Step::DeleteReport(id) => Request::DeleteTexts { ids: vec![*id], keeps_results: true },
+            Step::DeleteReport(id) => {
+                Request::DeleteTexts { ids: vec![*id], rows: Vec::new(), keeps_results: true }
+            }
             Step::OpenRound => edit(Edit::OpenRound { name: "week 1".to_owned(), key: RoundKey(1) }),
             Step::Read(promises) => {
                 *promises = model.promises();
@@ -138,6 +147,7 @@ impl Step {
             }
             Step::Compare => Request::ReadCatalogue { query: Query::Files { after: None } },
             Step::Edit(change) => edit(change.clone()),
+            Step::FindDoubts => Request::ReadCatalogue { query: Query::Doubts },
             Step::FindFile(_) => Request::ListTexts,
             Step::Mark(text, source) => Request::SetFields { texts: [(*text, mark(*source))].into() },
             Step::FindInTrash(_) => Request::ReadCatalogue { query: Query::Trash { after: None } },
@@ -186,6 +196,13 @@ impl Library {
             (Step::Compare, Reply::Catalogue(Answer::Files { files, .. })) => {
                 return Ok(self.pass(&files.into_iter().collect()));
             }
+            (Step::FindDoubts, Reply::Catalogue(Answer::Doubts(open))) => {
+                if let Some(doubt) = open.doubts.first() {
+                    let answer = Edit::Answer { doubt: doubt.id, decision: self.folder.decide(doubt) };
+                    return Ok(vec![Step::Edit(answer), Step::FindDoubts]);
+                }
+                self.folder.files.values().for_each(|version| self.model.set_in_doubt(version.source, false));
+            }
             (Step::FindFile(version), Reply::Texts { documents, identities, .. }) => {
                 let text = documents.iter().find(|text| {
                     self.model.version_of(text) == Some(version) && !identities.is_earlier(text.id)
@@ -221,12 +238,15 @@ impl Library {
                 Placement::Project { reading: reading.clone(), part: String::new() },
                 Fields::new(),
             );
-            steps.push(Step::Upload { version, name, id: DocumentId::random(&mut self.rng), details });
+            let id = DocumentId::random(&mut self.rng);
+            self.folder.sent.insert(id, version.source);
+            steps.push(Step::Upload { version, name, id, details: Box::new(details) });
             steps.push(Step::Edit(Edit::FinishFile(reading)));
         }
 
         if steps.is_empty() {
             self.folder.files.values().for_each(|version| self.model.set_present(version.source, true));
+            steps.push(Step::FindDoubts);
         } else {
             steps.push(Step::Compare);
         }

@@ -15,7 +15,7 @@ use crate::driver::NodeHandle;
 use crate::intake::{Cause, ENCODINGS_HINT, Encoding, Extraction, Options, TextColumn, Unreadable};
 use crate::long_work;
 use crate::service::{NewFile, Stored};
-use api::{Renaming, Replace, code};
+use api::{Renaming, Replace, WORD_LIST_PREFIX, code};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -239,11 +239,12 @@ impl AddParameters {
     fn new_file(&self, rights: Rights) -> ApiResult<NewFile> {
         let target = self.target(rights)?;
         let fields = self.fields.as_deref().map(fields_in).transpose()?.unwrap_or_default();
+        let word_list = title_of_word_list(&self.name).map(str::to_owned);
         let name_fields = self.name_fields.as_deref().map(str::parse).transpose();
         Ok(NewFile {
             name: self.name.clone(),
             retention: if self.keep { Retention::Keep } else { Retention::Transient },
-            placing: Placing { rights, target, fields: tidy(fields) },
+            placing: Placing { rights, target, fields: tidy(fields), word_list },
             bytes: self.bytes,
             path_fields: self.path_fields.as_deref().map(fields_in).transpose()?,
             name_fields: name_fields
@@ -295,6 +296,11 @@ impl AddParameters {
             }
         }
     }
+}
+
+/// A request says that it is about a word list by the name that it gives.
+fn title_of_word_list(name: &str) -> Option<&str> {
+    name.strip_prefix(WORD_LIST_PREFIX)
 }
 
 fn fields_in(json: &str) -> ApiResult<TextFields> {
@@ -392,13 +398,17 @@ pub async fn rename(
 ) -> ApiResult<Json<DocumentView>> {
     let Json(Renaming { name }) =
         body.map_err(|error| error.hint(r#"send {"name":"Emma"} with Content-Type: application/json"#))?;
-    let (renaming, known) =
-        (Renaming { name: name.trim().to_owned() }, access.node.any_text(document).await?);
+    let known = access.node.any_text(document).await?;
     access.check_own(known.by.as_ref())?;
-    renaming
-        .check(&known.name)
-        .map_err(|reason| ApiError::bad_request(reason).hint("choose another name"))?;
-    access.node.rename_document(document, &renaming.name).await?;
+
+    let name = name.trim();
+    let title = title_of_word_list(name);
+    if title.is_some() != known.word_list().is_some() {
+        let message = format!("the names of word lists, and no others, begin with \"{WORD_LIST_PREFIX}\"");
+        return Err(ApiError::bad_request(message).hint("choose another name"));
+    }
+
+    access.node.rename_document(document, title.unwrap_or(name)).await?;
     show(access, Id(document), parameters).await
 }
 

@@ -62,7 +62,8 @@ impl NewFile {
         let is_needed = self.retention == Retention::Keep
             || !upload.fields.is_empty()
             || upload.labels.is_some()
-            || upload.table.is_some();
+            || upload.table.is_some()
+            || upload.word_list.is_some();
         is_needed.then_some((upload, self.placing.rights))
     }
 }

@@ -3,6 +3,7 @@
 mod conversion;
 mod copies;
 mod doubts;
+mod open_doubts;
 mod projects;
 mod rounds;
 mod versions;
@@ -245,6 +246,7 @@ impl Room {
     }
 
     fn edit(&mut self, edit: Edit) -> Result<Report, Refusal> {
+        self.uploads += 1;
         let plan = Planner::new(&self.catalogue, &self.shelf, self.rights).edit(&edit)?;
         assert!(self.catalogue.admits(&plan.commit, None, &self.shelf));
         Ok(self.apply(plan))

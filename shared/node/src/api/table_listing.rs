@@ -4,7 +4,7 @@ use crate::state_machine::{BlockRef, StateMachine};
 use base::ids::DocumentId;
 use base::time::{Duration, Time};
 use catalogue::{Place, StoredTable};
-use rows::{CopiedRows, RowEdit};
+use rows::{CopiedRows, RowEdit, RowSet};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -13,8 +13,8 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TableListing {
     pub tables: Vec<ListedTable>,
-    /// Those in the trash, which return if their files do.
-    pub trashed: Vec<(DocumentId, Place)>,
+    /// The tables in the trash, which return if a file has their rows.
+    pub trashed: Vec<ListedTable>,
     /// The stamp of the latest edit of a row.
     pub last_edit: u64,
     /// The cluster's time.
@@ -33,7 +33,28 @@ pub struct ListedTable {
     pub blocks: Vec<BlockRef>,
     pub place: Place,
     pub edits: Vec<(DocumentId, RowEdit)>,
+    pub deleted: Vec<RowSet>,
     pub copies: Vec<CopiedRows>,
+}
+
+impl ListedTable {
+    /// Whether its blocks lack any change.
+    pub fn has_edits(&self) -> bool {
+        !self.edits.is_empty() || !self.deleted.is_empty()
+    }
+
+    /// Its edits, with one for each row of its large deletions. No row is deleted twice.
+    pub fn all_edits(&self) -> Vec<(DocumentId, RowEdit)> {
+        let mut deleted: Vec<DocumentId> = self.deleted.iter().flat_map(RowSet::rows).collect();
+        deleted.sort_unstable();
+        deleted.dedup();
+
+        let mut edits = self.edits.clone();
+        edits.retain(|(row, _)| deleted.binary_search(row).is_err());
+        edits
+            .extend(deleted.into_iter().map(|row| (row, RowEdit { is_deleted: true, ..RowEdit::default() })));
+        edits
+    }
 }
 
 impl TableListing {
@@ -42,17 +63,15 @@ impl TableListing {
         let mut tables = Vec::new();
         let mut trashed = Vec::new();
         for id in catalogue.tables() {
-            if catalogue.why_trashed(id).is_some() {
-                trashed.push((id, catalogue.place_of(id).clone()));
-                continue;
-            }
             let Some((stored, manifest)) = machine.table(id) else { continue };
-            tables.push(ListedTable {
+            let list = if catalogue.why_trashed(id).is_some() { &mut trashed } else { &mut tables };
+            list.push(ListedTable {
                 id,
                 stored: stored.clone(),
                 blocks: manifest.blocks.clone(),
                 place: catalogue.place_of(id).clone(),
                 edits: catalogue.edits_of(id).map(|(row, edit)| (*row, edit.clone())).collect(),
+                deleted: catalogue.deleted_sets(id).cloned().collect(),
                 copies: catalogue.copied_rows(id).to_vec(),
             });
         }

@@ -11,6 +11,7 @@ use crate::program::{Level, Program};
 use crate::state_machine::Uploaded;
 use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
+use rows::RowSet;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -135,7 +136,7 @@ pub enum Command {
     DeleteDocumentOnly {
         id: DocumentId,
     },
-    /// It belongs to a session, so that a late duplicate cannot undo a later one.
+    /// It belongs to a session, so that a late duplicate cannot undo a later one. For a word list, `name` is the new title.
     RenameDocument {
         call: Call,
         id: DocumentId,
@@ -159,6 +160,8 @@ pub enum Command {
     /// longer exists is skipped.
     DeleteTexts {
         ids: Vec<DocumentId>,
+        /// Further rows, which are too many to be listed.
+        rows: Vec<RowSet>,
         keeps_results: bool,
     },
 }

@@ -2,14 +2,15 @@
 
 use super::apply::{Change, Results, StateMachine};
 use super::command::Rejection;
-use super::state::{Author, Document};
+use super::state::{Author, Body, Document};
 use super::texts::Trashed;
 use crate::state_machine::NewText;
 use base::ids::DocumentId;
 use base::limits;
 use base::time::Time;
 use catalogue::{StoredTable, TableVersion};
-use rows::RowEdit;
+use rows::{RowEdit, RowSet};
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 impl StateMachine {
@@ -26,15 +27,55 @@ impl StateMachine {
         table.and_then(|id| self.stored_text(id)).unwrap_or(text)
     }
 
-    /// The number of texts outside the trash. A table stands for its rows.
+    /// The number of documents outside the trash, whether they count or not. A table stands for its current rows.
+    pub fn count_stored(&self) -> u64 {
+        self.state
+            .documents
+            .values()
+            .map(|text| if text.is_table() { self.current_rows(text.id) } else { 1 })
+            .sum()
+    }
+
+    /// The number of texts and rows that a question about the whole room uses.
+    ///
+    /// It reads no block, and only blocks say which rows are deleted or replaced. So it can be too low if such a row was a copy.
     pub fn count_texts(&self) -> u64 {
+        let identity = |text: &Document| self.identities().get(&text.id);
+        let is_earlier = |text: &Document| identity(text).is_some_and(|it| it.replaced_by.is_some());
+        let mut texts: Vec<&Document> = self.state.documents.values().collect();
+        texts.retain(|text| text.word_list().is_none() && !is_earlier(text));
+        if texts.iter().any(|text| text.expires_at.is_none()) {
+            texts.retain(|text| text.expires_at.is_none());
+        }
+
+        let mut sets_of_copies = BTreeSet::new();
+        let mut count = 0;
+        for text in texts {
+            if text.is_table() {
+                count += self.current_rows(text.id).saturating_sub(self.copied_rows(text.id));
+                continue;
+            }
+
+            let row = identity(text).and_then(|it| it.table.as_ref()?.row);
+            let repeats_row = row.is_some_and(|row| self.catalogue().table_of_row(row).is_some());
+            let is_first =
+                identity(text).and_then(|it| it.copies).is_none_or(|set| sets_of_copies.insert(set));
+            count += u64::from(is_first && !repeats_row);
+        }
+        count
+    }
+
+    fn current_rows(&self, table: DocumentId) -> u64 {
         let catalogue = self.catalogue();
-        let texts_in = |id: &DocumentId| {
-            let Some(table) = catalogue.table(*id) else { return 1 };
-            let deleted = catalogue.edits_of(*id).filter(|(_, edit)| edit.is_deleted).count();
-            u64::from(table.record.rows).saturating_sub(deleted as u64)
-        };
-        self.state.documents.keys().map(texts_in).sum()
+        let written = catalogue.table(table).map_or(0, |stored| stored.record.rows);
+        let deleted = catalogue.deleted_rows(table).count();
+        u64::from(written).saturating_sub(deleted as u64)
+    }
+
+    /// The number of a table's rows that repeat those of other tables outside the trash.
+    fn copied_rows(&self, table: DocumentId) -> u64 {
+        let runs = self.catalogue().copied_rows(table).iter();
+        runs.filter(|run| self.state.documents.contains_key(&run.table)).map(|run| u64::from(run.rows)).sum()
     }
 
     /// A table with its manifest.
@@ -91,10 +132,12 @@ impl StateMachine {
             return self.delete_document(at, id, Results::Kept, changes);
         }
 
-        let blocks = Vec::new();
         match self.state.documents.get(&id) {
             None if earlier.is_some() => return Err(Rejection::NoDocument(id)),
-            None => self.add_document(Document { id, blocks, ..manifest.clone() }, changes)?,
+            None => {
+                let table = Document { id, blocks: Vec::new(), body: Body::Table, ..manifest.clone() };
+                self.add_document(table, changes)?;
+            }
             Some(known) => {
                 let origin = manifest.origin.clone().or(known.origin.clone());
                 self.insert_document(Document { bytes: manifest.bytes, origin, ..known.clone() });
@@ -175,9 +218,37 @@ impl StateMachine {
         Ok(())
     }
 
+    /// Like [`StateMachine::delete_row`], at a cost that does not depend on the number of rows. The caller has checked that no job reads them.
+    pub(super) fn delete_row_set(
+        &mut self,
+        at: Time,
+        rows: &RowSet,
+        results: Results,
+        changes: &mut Vec<Change>,
+    ) {
+        let table = rows.table;
+        if !self.state.documents.contains_key(&table) || self.state.catalogue.table(table).is_none() {
+            return;
+        }
+        self.state.catalogue.delete_rows(rows);
+        self.record_catalogue_changes();
+        changes.push(Change::DocumentRenamed(table));
+
+        let mut outdated = vec![table];
+        if results == Results::Deleted {
+            let jobs = self.indexes.jobs_of(rows::rows_of(table)).map(|job| &self.state.jobs[&job]);
+            outdated.extend(jobs.filter_map(|job| job.documents.iter().find(|row| rows.contains(**row))));
+        }
+        for id in outdated {
+            self.delete_results_of(at, id..=id, changes);
+        }
+    }
+
     /// Whether blocks still have rows or values that were deleted. Writing them again is up to the node's host.
     pub(crate) fn has_untidy_table(&self) -> bool {
-        let mut tables = self.state.catalogue.tables().filter(|id| self.state.documents.contains_key(id));
-        tables.any(|id| self.state.catalogue.edits_of(id).next().is_some())
+        let catalogue = &self.state.catalogue;
+        let mut tables = catalogue.tables().filter(|id| self.state.documents.contains_key(id));
+        tables
+            .any(|id| catalogue.edits_of(id).next().is_some() || catalogue.deleted_sets(id).next().is_some())
     }
 }

@@ -1,4 +1,4 @@
-//! The upload that a commit turns into a stored text or table.
+//! The upload that a commit turns into a stored text, table or word list.
 
 use super::{BlockRef, Command, Origin, Retention};
 use base::ids::DocumentId;
@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 /// The upload that a [commit](crate::state_machine::Command::Commit) ends.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[expect(clippy::large_enum_variant, reason = "a command has it in a box")]
 pub enum Uploaded {
     New(NewText),
     /// The stored `text` has the same blocks, so the upload's own id is never used.
@@ -16,14 +15,18 @@ pub enum Uploaded {
         text: DocumentId,
     },
     /// The text is the hidden manifest of a table, with all its blocks.
-    Table(NewText, TableVersion),
+    Table(NewText, Box<TableVersion>),
+    WordList {
+        text: NewText,
+        title: String,
+    },
 }
 
 impl Uploaded {
     /// The text that it adds.
     pub(crate) fn new_text(&self) -> Option<DocumentId> {
         match self {
-            Uploaded::New(text) => Some(text.id),
+            Uploaded::New(text) | Uploaded::WordList { text, .. } => Some(text.id),
             Uploaded::Table(_, version) if version.earlier.is_none() => Some(version.table),
             Uploaded::Table(..) | Uploaded::Repeated { .. } => None,
         }

@@ -154,7 +154,8 @@ fn details_of(batch: &Batch<'_>, at: usize, found: &[Found]) -> Vec<Option<Box<D
             None => batch.intent,
         };
 
-        let placing = Placing { rights, target: Target::File { file: None, intent }, fields };
+        let placing =
+            Placing { rights, target: Target::File { file: None, intent }, fields, word_list: None };
         let part = Part { bytes: Some(content.size()), ..part.clone() };
         Some(Box::new(placing.upload(&part, Some(read))))
     };

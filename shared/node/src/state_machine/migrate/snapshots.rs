@@ -6,7 +6,7 @@
 use crate::block::BlockRef;
 use crate::program::Level;
 use crate::state_machine::{
-    self, JobKind, JobOptions, JobState, Key, Keys, MemberRecord, Origin, Quarantined, STATE_VERSION,
+    self, Body, JobKind, JobOptions, JobState, Key, Keys, MemberRecord, Origin, Quarantined, STATE_VERSION,
     Sessions, State, Version,
 };
 use crate::steps::{Map, map_of};
@@ -21,8 +21,8 @@ use std::collections::BTreeMap;
 /// The state before the first entry of a log, in version 5.
 pub(crate) const EMPTY_SNAPSHOT: &[u8] = &[5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
-/// Version 11 lacks the last two maps of the state. They are empty at its level, so each takes one zero.
-pub(crate) const CUT_BYTES: usize = 2;
+/// Version 11 lacks the last three maps of the state. They are empty at its level, so each takes one zero.
+pub(crate) const CUT_BYTES: usize = 3;
 
 /// Gives an encoded state the format of its `level`, which members of an earlier release may have to read.
 pub(crate) fn cut_snapshot(bytes: &mut Vec<u8>, level: Level) {
@@ -162,7 +162,8 @@ fn document(
 ) -> (DocumentId, state_machine::Document) {
     let Document { id, name, bytes, blocks, added_at, expires_at, origin } = old;
     let origin = origin.into();
-    (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by: None })
+    let body = Body::Text;
+    (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by: None, body })
 }
 
 fn job((_, old): (JobId, Job<impl Into<JobKind>>)) -> (JobId, state_machine::Job) {

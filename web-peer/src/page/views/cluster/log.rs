@@ -128,6 +128,9 @@ fn command(model: &Model, logged: &Command) -> String {
         Command::AddDocument { name, .. } | Command::AddText { name, .. } => format!("Add {name}"),
         Command::Commit { uploaded, .. } => match uploaded.as_deref() {
             Some(node::state_machine::Uploaded::New(text)) => format!("Add {}", text.name),
+            Some(node::state_machine::Uploaded::WordList { title, .. }) => {
+                format!("Add the word list {title}")
+            }
             _ => "Change the catalogue of texts".to_owned(),
         },
         Command::Convert { .. } => "Enter older texts in the catalogue".to_owned(),
@@ -136,6 +139,7 @@ fn command(model: &Model, logged: &Command) -> String {
         Command::DeleteDocument { id } | Command::DeleteDocumentOnly { id } => {
             format!("Delete {}", model.deleted.get(id).map_or("a text", String::as_str))
         }
+        Command::DeleteTexts { rows, .. } if !rows.is_empty() => "Delete many rows".to_owned(),
         Command::DeleteTexts { ids, .. } => match ids.last().and_then(|id| model.deleted.get(id)) {
             Some(name) if ids.len() == 1 => format!("Delete {name}"),
             _ => format!("Delete {}", texts(ids.len())),

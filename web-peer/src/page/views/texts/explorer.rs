@@ -19,7 +19,7 @@ pub fn Explorer(props: &ModelProps) -> Html {
     use_own_answers(model.is_connected());
     use_summary_of_room(model);
     let is_listed = use_state(|| false);
-    let texts = plural((model.listed().len() + model.rows()) as u64, "text", "texts");
+    let texts = plural(model.number_of_texts() as u64, "text", "texts");
     let expanded = *is_listed;
     let toggle = move |_: MouseEvent| is_listed.set(!*is_listed);
     let folder = use_memo(model.texts_changed, |_| {
@@ -55,6 +55,9 @@ pub fn Explorer(props: &ModelProps) -> Html {
                     <arrival::Arrival model={model.clone()} />
                     <versions::Replaced model={model.clone()} />
                     <names::Suggestion model={model.clone()} />
+                }
+                if address::is_for_manager() && (model.kept_as.is_some() || model.is_project()) {
+                    <super::project_doubts::ProjectDoubts model={model.clone()} />
                 }
                 <tables::Incomplete model={model.clone()} />
                 <hidden_words::Provider model={model.clone()}>
