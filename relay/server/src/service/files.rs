@@ -86,7 +86,7 @@ impl Taken {
 pub(super) fn withdrawn() -> Unreadable {
     Unreadable {
         cause: Cause::Content,
-        message: "somebody has deleted it in the room, so it stays out".to_owned(),
+        message: "somebody has deleted or replaced it in the room, so it stays out".to_owned(),
         hint: "delete the file too, or change it to let it count again".to_owned(),
     }
 }
@@ -199,7 +199,7 @@ impl NodeHandle {
         let Target::Project(reading) = &file.placing.target else { return Ok(()) };
         let rights = file.placing.rights;
 
-        // A damaged member of an archive keeps its text.
+        // A damaged member of an archive keeps its text or its table.
         if !taken.refused.is_empty() {
             let Answer::Texts(mut texts) =
                 self.read_catalogue(Query::TextsOfFile(reading.path.clone())).await?
@@ -209,7 +209,7 @@ impl NodeHandle {
             let catalogue = self.catalogue().await?;
             let is_refused =
                 |text: &Document| taken.refused.iter().any(|(name, _)| text.name.starts_with(name));
-            texts.retain(|id| catalogue.text(*id).is_some_and(is_refused));
+            texts.retain(|id| catalogue.any_text(*id).as_ref().is_some_and(is_refused));
             for texts in texts.chunks(BATCH_MAX) {
                 self.edit(Edit::Adopt { reading: reading.clone(), texts: texts.to_vec() }, rights).await?;
             }
