@@ -81,3 +81,44 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_pupil_whose_name_was_corrected_replaces_her_text_and_another_name_is_announced() {
+    let [relay] = start_all([Machine::local()]).await;
+    let browser = Browser::start().await;
+    let teacher = new_room(&browser, &relay).await;
+    teacher.joined().await;
+    teacher.click("#invite > summary").await;
+    teacher.click("#hand-ins").await;
+    teacher.type_into("#round-name", "Week 1\u{e007}").await;
+    teacher.element("#code").await;
+    let pupil = browser.open(&scanned(&teacher, 0).await).await;
+    pupil.type_into("#pupil-name", "Aan").await;
+    hand_in(&pupil, "We swam in the see.").await;
+
+    let room = teacher.run("return location.pathname.split('/')[2]").await;
+    let link = relay.link().replace("lobby", room.as_str().unwrap());
+    let describe = ["documents", "describe", "author=Aan", "--field=author=Ana", "--relay", &link];
+    testkit::wordraft(&describe, b"").await.output();
+
+    // Returns the question that the pupil has confirmed.
+    let correct = async |name: &str, text: &str| {
+        pupil.reload().await;
+        pupil.click("#correct").await;
+        pupil.element("#pupil-text").await;
+        pupil.run("window.confirm = question => (window.asked = question, true)").await;
+        for (control, value) in [("#pupil-name", name), ("#pupil-text", text)] {
+            pupil.run(&format!("document.querySelector('{control}').value = '{value}'")).await;
+        }
+        pupil.click("#send").await;
+        shows(&pupil, "#own .essay", text).await;
+        pupil.run("return window.asked").await.as_str().unwrap().to_owned()
+    };
+    let texts = async || testkit::wordraft(&["words", "--json", "--relay", &link], b"").await.json()["texts"].clone();
+
+    assert!(correct("Ana", "We swam in the sea.").await.starts_with("Replace “Summer” by Ana?"));
+    assert_eq!(texts().await, 1);
+    assert!(correct("Ben", "I read in the garden.").await.ends_with("by Ana stays handed in too."));
+    assert_eq!(texts().await, 2);
+}
