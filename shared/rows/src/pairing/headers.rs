@@ -7,6 +7,9 @@ use foldhash::fast::FixedState;
 use hashbrown::HashSet;
 use std::collections::BTreeSet;
 
+/// In a small table, a column of ordinary answers can be unique by chance, and have fewer values than this in both versions.
+const SHARED_VALUES_MIN: usize = 4;
+
 #[derive(Default)]
 pub struct Headers {
     /// The columns whose values each stand for one row, in both versions.
@@ -32,6 +35,8 @@ impl Headers {
         });
 
         let mut headers = Headers { compared, ..Headers::default() };
+        let mut rewritten = Vec::new();
+        let mut has_proven_identifier = !pairs.is_empty();
         for header in headers.compared.clone() {
             let Some(old_values) = unique_values(old, &header) else { continue };
             let Some(new_values) = unique_values(new, &header) else { continue };
@@ -62,8 +67,17 @@ impl Headers {
                 headers.compared.remove(&header);
                 headers.running.insert(header);
             } else if is_stable {
+                has_proven_identifier = has_proven_identifier
+                    || old_values.intersection(&new_values).count() >= SHARED_VALUES_MIN;
                 headers.identifiers.push(header);
+            } else {
+                rewritten.push(header);
             }
+        }
+
+        // If little shows that the versions have any row in common, a column with only new values may be the ids of other rows.
+        if !has_proven_identifier && !headers.identifiers.is_empty() {
+            headers.identifiers.append(&mut rewritten);
         }
         headers
     }

@@ -144,6 +144,17 @@ fn a_column_that_is_unique_by_chance_does_not_outweigh_an_id() {
 }
 
 #[test]
+fn a_column_that_is_unique_by_chance_proves_nothing_if_all_texts_and_ids_are_new() {
+    check(&["rain id=R1 consent=yes"], &["sun id=R2 consent=yes", "fog id=R3 consent=no"], "- -", 1);
+
+    // Four equal ids show that the dates were only respelt.
+    let old = ["a id=R1 day=1.5.", "b id=R2 day=2.5.", "c id=R3 day=3.5.", "d id=R4 day=4.5."];
+    let new = ["e id=R1 day=May1", "f id=R2 day=May2", "g id=R3 day=May3", "h id=R4 day=May4"];
+    check(&old, &new, "c1 c2 c3 c4", 0);
+    check(&old[..3], &new[..3], "- - -", 3);
+}
+
+#[test]
 fn values_return_with_their_row_under_another_number() {
     for leaving in [Leaving::AsVersions, TO_TRASH] {
         let mut stored = coded(&["a id=1", "b id=2", "c id=3"]);
