@@ -16,7 +16,7 @@ pub struct Plan {
     pub earlier: Vec<DocumentId>,
     /// Current texts and rows, and whole tables.
     pub current: Vec<DocumentId>,
-    /// The rows of the tables that lose more than [`EDITED_ROWS_MAX`], but not all.
+    /// The rows of the tables that lose more than [`EDITED_ROWS_MAX`], and that were not named themselves.
     pub rows: Vec<RowSet>,
     /// The texts and tables that it changes, all of which the client must be allowed to change.
     pub changed: Vec<Document>,
@@ -78,7 +78,8 @@ impl Catalogue {
                 deletion.report.removed.extend(rows.iter().filter(is_listed));
             }
 
-            if is_whole {
+            // Another import may add rows before the commit, and only a table that was named takes those with it.
+            if named_tables.contains(&id) {
                 deletion.current.push(id);
             } else if rows.len() > EDITED_ROWS_MAX {
                 deletion.rows.push(RowSet::new(id, &rows));
