@@ -207,7 +207,8 @@ impl Pairing {
 
     /// The pairing of the same file with another table, if that has all its rows.
     pub fn repeated_in(&self, table: &Table) -> Option<Pairing> {
-        let mut pairing = Pairing { digests: self.digests.clone(), ..Pairing::new(table) };
+        let mut pairing =
+            Pairing { digests: self.digests.clone(), left_out: self.left_out.clone(), ..Pairing::new(table) };
         for ((number, _), digest) in self.lines.iter().zip(&self.digests) {
             let known = pairing.claim(*digest)?;
             pairing.lines.push((*number, Some(known)));

@@ -91,6 +91,11 @@ impl Tables {
         self.position(id).map(|at| &self.rows.tables()[at].table)
     }
 
+    /// The number of times that a file was read into a table.
+    fn imports_of(&self, id: DocumentId) -> Option<u32> {
+        self.position(id).map(|at| self.stored[at].listed.stored.record.imports)
+    }
+
     /// The ids of all tables outside the trash.
     fn ids(&self) -> Vec<DocumentId> {
         self.stored.iter().map(|stored| &stored.text).chain(&self.unreadable).map(|text| text.id).collect()

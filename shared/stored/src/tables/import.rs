@@ -78,6 +78,8 @@ pub struct Import<C: Cluster> {
     new: NewTable,
     /// The table with which `pairing` compares the rows. Unchanged ones are not stored again.
     base: Option<DocumentId>,
+    /// The number of imports that the base had when this one began.
+    base_imports: Option<u32>,
     /// The id that the table gets if it is a new one.
     new_id: DocumentId,
     writer: Writer<C>,
@@ -121,10 +123,26 @@ impl NewTable {
     /// Fails if a table that it may replace or repeat cannot be read. Otherwise the rows would be added a second time.
     fn check_readable(&self, tables: &Tables) -> ServiceResult<()> {
         let may_replace = self.intent() != Some(Intent::Add(InDoubt::KeepBoth));
+        let needs_all_rows = self.needs_all_rows(tables);
         let may_be_meant = |table: &&Document| {
-            Some(table.id) == self.id || may_replace && are_alike(&table.name, &self.name)
+            Some(table.id) == self.id
+                || may_replace && are_alike(&table.name, &self.name)
+                || needs_all_rows && table.expires_at.is_none()
         };
         tables.unreadable.iter().find(may_be_meant).map_or(Ok(()), |table| tables.check_readable(table.id))
+    }
+
+    /// Whether it could be another export of any table, whatever its name. Its own file's table or *Keep both* settles that.
+    fn needs_all_rows(&self, tables: &Tables) -> bool {
+        let Placement::File { file, .. } = self.placement else { return false };
+        let is_own = |table: &StoredTable| {
+            file.is_some() && table.listed.place.file() == file && table.text.name == self.name
+        };
+        !self.keeps_both() && !tables.stored.iter().any(is_own)
+    }
+
+    fn keeps_both(&self) -> bool {
+        matches!(self.intent(), Some(Intent::Add(InDoubt::KeepBoth) | Intent::Follow(InDoubt::KeepBoth)))
     }
 
     /// A project has none.
@@ -139,10 +157,8 @@ impl NewTable {
 
     fn home(&self, tables: &Tables) -> Option<Home> {
         match self.placement.clone() {
-            Placement::File { file, intent } => {
-                let keeps_both =
-                    matches!(intent, Intent::Add(InDoubt::KeepBoth) | Intent::Follow(InDoubt::KeepBoth));
-                Some(Home::File { file, compared: tables.ids(), asks_about_rows: !keeps_both })
+            Placement::File { file, .. } => {
+                Some(Home::File { file, compared: tables.ids(), asks_about_rows: !self.keeps_both() })
             }
             Placement::Project { reading, part } => {
                 Some(Home::Project { reading, part, resemblance: Resemblance::default() })
@@ -199,6 +215,7 @@ impl<C: Cluster> Import<C> {
             cache,
             new,
             base,
+            base_imports: base.and_then(|id| catalogue.tables.imports_of(id)),
             new_id,
             pairing,
             fitting: Fitting::without(left_out),
@@ -249,6 +266,7 @@ impl<C: Cluster> Import<C> {
             // Another import may have added a table while the file was being read.
             let tables = &*catalogue.tables;
             self.base.map_or(Ok(()), |base| tables.check_readable(base))?;
+            self.new.check_readable(tables)?;
             if let Some(imported) = self.repeated_download(tables) {
                 return Ok(Ok(imported));
             }
@@ -365,7 +383,10 @@ impl<C: Cluster> Import<C> {
 
         // Only the whole file may show which table it replaces. By then, even its unchanged rows are stored.
         let is_late = target != self.base;
-        let repeated = if is_late { self.pairing.repeated_in(&old) } else { None };
+
+        // Another import may have stored the same file meanwhile, such as an attempt whose reply was lost.
+        let is_overtaken = target.and_then(|id| tables.imports_of(id)) != self.base_imports;
+        let repeated = if is_late || is_overtaken { self.pairing.repeated_in(&old) } else { None };
         if repeated.is_some() {
             (columns, texts) = (&[], &[]);
         } else if is_late && self.pairing.has_found_rows() {
