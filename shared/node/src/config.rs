@@ -91,6 +91,12 @@ pub enum Mutation {
     TrashIsGarbage,
     /// A count is reused for later texts that have the ids of its own.
     CountsFollowIds,
+    /// An upload that may be a version of a stored text replaces that without a question.
+    ReplacesUnasked,
+    /// A new table is committed although another one with its name or its file has appeared.
+    RivalsUnchecked,
+    /// A deletion takes one commit for each of its texts and rows.
+    DeletesOneByOne,
     /// Finished jobs stay until there are a thousand, even if they are large.
     OldCountsStay,
     /// Members keep using one whose disk does not answer.

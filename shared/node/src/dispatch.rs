@@ -82,7 +82,8 @@ impl Node {
             Request::DeleteDocument { document } => {
                 requests::submit(env, proposals, id, Command::DeleteDocument { id: document })?
             }
-            Request::DeleteTexts { ids, rows, keeps_results } => {
+            Request::DeleteTexts { mut ids, rows, keeps_results } => {
+                requests::sabotage_deletion(env, proposals, &mut ids, keeps_results);
                 requests::submit(env, proposals, id, Command::DeleteTexts { ids, rows, keeps_results })?
             }
             Request::SubmitJob { job, documents, options, kind } => {

@@ -11,7 +11,8 @@ use base::ids::DocumentId;
 use base::time::Time;
 use catalogue::identity::{InDoubt, Intent};
 use catalogue::{
-    Commit, Edit, Fate, Placement, Plan, Planner, Query, Refusal, Report, Rights, Step, TableVersion, Upload,
+    Commit, Edit, Fate, Home, Placement, Plan, Planner, Query, Refusal, Report, Rights, Step, TableVersion,
+    Upload,
 };
 use std::collections::BTreeMap;
 
@@ -165,6 +166,7 @@ impl Work<'_, '_> {
     }
 
     fn plan(&mut self) -> Progress {
+        sabotage_wish(self.env, &mut self.pending.wish);
         let machine = &self.env.machine;
         // The read waits for the conversion.
         if !machine.serves_texts() {
@@ -277,6 +279,24 @@ fn document_of(text: &NewText, upload: &Upload, at: Time, by: Option<Author>) ->
     match &upload.word_list {
         Some(title) => document.into_word_list(title.clone()),
         None => document,
+    }
+}
+
+/// Deliberate bugs that disable a check of the planner, which the simulator must find.
+fn sabotage_wish(env: &Env, wish: &mut Wish) {
+    let Wish::Upload(_, upload) = wish else { return };
+    match &mut upload.placement {
+        Placement::File { intent, .. } if env.config.broken(Mutation::ReplacesUnasked) => {
+            if *intent == Intent::Follow(InDoubt::Ask) {
+                *intent = Intent::Replace;
+            }
+        }
+        Placement::Table(version) if env.config.broken(Mutation::RivalsUnchecked) => {
+            if let Some(Home::File { compared, .. }) = &mut version.home {
+                compared.extend(env.machine.catalogue().tables());
+            }
+        }
+        _ => {}
     }
 }
 

@@ -209,6 +209,22 @@ pub(super) fn submit(
     Ok(())
 }
 
+/// With [`Mutation::DeletesOneByOne`], proposes a command of its own for each id but the last.
+pub(super) fn sabotage_deletion(
+    env: &mut Acting<'_>,
+    proposals: &mut Proposals,
+    ids: &mut Vec<DocumentId>,
+    keeps_results: bool,
+) {
+    if !env.config.broken(Mutation::DeletesOneByOne) {
+        return;
+    }
+    for id in ids.drain(..ids.len().saturating_sub(1)) {
+        let command = Command::DeleteTexts { ids: vec![id], rows: Vec::new(), keeps_results };
+        proposals.write(env, Submission { command, request: None });
+    }
+}
+
 pub(super) fn change_key(
     env: &mut Acting<'_>,
     proposals: &mut Proposals,
