@@ -1,4 +1,4 @@
-//! The rules that can be broken. They are the simulator's sabotages except those of slow runs, each with a run in which a checker notices.
+//! The rules that can be broken. They are the simulator's sabotages except those of slow runs and of tables, each with a run in which a checker notices.
 
 use crate::words::Parsed;
 use simulator::Sabotage;
@@ -45,7 +45,7 @@ const fn simulated(
     Rule { name, bug, violates, scene: None, seed, cause: Some(cause) }
 }
 
-pub static RULES: [Rule; 48] = [
+pub static RULES: [Rule; 49] = [
     Rule {
         name: "vote-not-persisted",
         bug: "Vote before the vote is on disk",
@@ -457,5 +457,12 @@ pub static RULES: [Rule; 48] = [
         "correctness",
         1,
         "A script deletes a text and keeps its count. Later it stores and counts another text under the same key.",
+    ),
+    simulated(
+        "replaces-unasked",
+        "Replace a text of the same name without asking",
+        "correctness",
+        2,
+        "A person uploads a text with the name of a stored one. It replaces that, although it may come from another file.",
     ),
 ];

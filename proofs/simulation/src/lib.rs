@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "e14cefb0464f4b72835a94b4641f12dc8991ad5220b42a5d1dfa31b5cc557f34";
+pub const CORE_DIGEST: &str = "06268d69da89adb57190bb8aa07aaceff09d3acefcd9d1208bfc005587ac3543";

@@ -8,6 +8,7 @@
 //!
 //! Mutation tests validate the simulator: [`Sabotage`] breaks one rule, which a stated number of seeds must detect.
 
+mod doubts;
 mod faults;
 mod faulty;
 mod kept;

@@ -9,6 +9,15 @@ use raft::Mutation;
 use simulation::checker::{RoomViolation, Violation};
 use std::fmt;
 
+/// The beginning of the violation if a question about versions is missing.
+pub(crate) const UNASKED: &str = "an upload was stored without a question";
+
+/// The violation if the rows of two racing imports both count.
+pub(crate) const COUNTED_TWICE: &str = "two imports of one table at once have made two tables";
+
+/// The beginning of the violation if a deletion by a condition is partial, or takes other rows.
+pub(crate) const DELETED_OTHERWISE: &str = "a deletion has not taken exactly its rows, at once";
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Sabotage {
     pub name: &'static str,
@@ -59,6 +68,8 @@ enum Rule {
     Leftovers,
     /// A rule of the catalogue, or of the answers that depend on it.
     Catalogue(node::Mutation),
+    /// A rule that the clients of tables need, and the beginning of the violation without it.
+    Tables(node::Mutation, &'static str),
     /// A rule of Raft without which a slow link is too slow.
     Pacing(Mutation),
     /// A rule of the node that steady use needs, and the beginning of the violation without it.
@@ -118,6 +129,9 @@ const ALL: &[Sabotage] = &[
     broken("project-erases", Rule::Catalogue(node::Mutation::ProjectErases), 100),
     broken("trash-is-garbage", Rule::Catalogue(node::Mutation::TrashIsGarbage), 200),
     broken("counts-follow-ids", Rule::Catalogue(node::Mutation::CountsFollowIds), 20),
+    broken("replaces-unasked", Rule::Catalogue(node::Mutation::ReplacesUnasked), 20),
+    broken("rivals-unchecked", Rule::Tables(node::Mutation::RivalsUnchecked, COUNTED_TWICE), 20),
+    broken("deletes-one-by-one", Rule::Tables(node::Mutation::DeletesOneByOne, DELETED_OTHERWISE), 50),
     broken("erasure-loops-snapshots", Rule::Pacing(Mutation::CompactionIgnoresFollowers), 5),
     broken("slow-member-is-flooded", Rule::Pacing(Mutation::SendsAgainAtOnce), 5),
     broken("old-counts-stay", Rule::Progress(node::Mutation::OldCountsStay, STATE_GROWS), 5),
@@ -146,9 +160,10 @@ impl Sabotage {
             Rule::Safety(mutation) | Rule::Reads(mutation) | Rule::Pacing(mutation) => {
                 config.raft.mutation = Some(mutation)
             }
-            Rule::Keys(mutation) | Rule::Catalogue(mutation) | Rule::Progress(mutation, _) => {
-                config.mutation = Some(mutation)
-            }
+            Rule::Keys(mutation)
+            | Rule::Catalogue(mutation)
+            | Rule::Tables(mutation, _)
+            | Rule::Progress(mutation, _) => config.mutation = Some(mutation),
             Rule::Reassignment => config.mutation = Some(node::Mutation::NoReassignment),
             Rule::Opinions => config.mutation = Some(node::Mutation::FirstOpinionIsBelieved),
             Rule::Scrub => config.mutation = Some(node::Mutation::NoScrub),
@@ -204,6 +219,10 @@ impl Sabotage {
         matches!(self.rule, Rule::Catalogue(_))
     }
 
+    pub fn needs_tables(self) -> bool {
+        matches!(self.rule, Rule::Tables(..))
+    }
+
     pub fn needs_slow_run(self) -> bool {
         matches!(self.rule, Rule::Pacing(..) | Rule::Progress(..))
     }
@@ -235,6 +254,8 @@ impl Sabotage {
         let is_of_room = |expected| matches!(violation, Violation::Room(_, found) if *found == expected);
         let is_too_slow =
             |start: &str| matches!(violation, Violation::TooSlow(what) if what.starts_with(start));
+        let is_of_workload =
+            |start: &str| matches!(violation, Violation::Workload(what) if what.starts_with(start));
         match self.rule {
             Rule::Rooms(_, expected) => is_of_room(expected),
             Rule::Pacing(_) => is_too_slow(MEMBER_LAGS),
@@ -277,9 +298,9 @@ impl Sabotage {
             Rule::Catalogue(node::Mutation::TrashIsGarbage) => {
                 matches!(violation, Violation::NoRecovery(missing) if missing.contains("block"))
             }
-            Rule::Catalogue(node::Mutation::FieldsFollowNames) => {
-                matches!(violation, Violation::Workload(what) if what.starts_with("a field that was typed"))
-            }
+            Rule::Catalogue(node::Mutation::FieldsFollowNames) => is_of_workload("a field that was typed"),
+            Rule::Catalogue(node::Mutation::ReplacesUnasked) => is_of_workload(UNASKED),
+            Rule::Tables(_, expected) => is_of_workload(expected),
             Rule::Verification | Rule::Opinions | Rule::Catalogue(_) => {
                 matches!(violation, Violation::Workload(_))
             }

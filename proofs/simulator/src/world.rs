@@ -118,6 +118,8 @@ pub struct Verdict {
     pub procedures: BTreeMap<Procedure, u64>,
     /// Requests of the catalogue's clients that were acknowledged.
     pub catalogue_answers: u64,
+    /// Uploads of texts and tables that have raised the question that the model demands.
+    pub doubts: u64,
     /// Changes, reads and counts of tables that the model has followed.
     pub table_checks: u64,
     /// Answers to real questions that were compared with a scan.
@@ -146,6 +148,7 @@ impl Verdict {
         self.undecided += other.undecided;
         self.frames_ignored += other.frames_ignored;
         self.catalogue_answers += other.catalogue_answers;
+        self.doubts += other.doubts;
         self.table_checks += other.table_checks;
         self.answers_checked += other.answers_checked;
         self.room_answers += other.room_answers;
@@ -184,6 +187,9 @@ impl fmt::Display for Verdict {
             ", {} answers about the catalogue, {} liars named, {} frames ignored, {} histories UNDECIDED, {} with changes that no client watched",
             self.catalogue_answers, self.liars_named, self.frames_ignored, self.undecided, self.gaps
         )?;
+        if self.doubts > 0 {
+            write!(f, ", {} uploads in doubt", self.doubts)?;
+        }
         if self.table_checks > 0 {
             write!(f, ", {} changes, reads and counts of tables", self.table_checks)?;
         }
@@ -235,6 +241,8 @@ pub fn run(options: Options) -> Verdict {
         gaps: u64::from(!world.told_in_full),
         failovers: world.failover.iter().count() as u64,
         failover_max: world.failover.unwrap_or_default(),
+        doubts: world.workload.library.as_ref().map_or(0, Library::doubts)
+            + stored_clients.map_or(0, StoredClients::doubts),
         catalogue_answers: world.workload.library.map_or(0, |library| library.acknowledged),
         table_checks: stored_clients.map_or(0, StoredClients::table_checks),
         answers_checked: stored_clients.map_or(0, StoredClients::answers_checked),
@@ -388,7 +396,7 @@ fn old_cluster(options: Options, variety: u64) -> Option<OldCluster> {
 }
 
 fn stored_clients(options: Options, verify: u8) -> Option<StoredClients> {
-    if options.tables {
+    if options.tables || options.sabotage.is_some_and(Sabotage::needs_tables) {
         StoredClients::of_tables(options.seed, verify)
     } else if options.slow {
         StoredClients::of_questions(options.seed)

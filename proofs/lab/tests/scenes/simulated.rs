@@ -9,8 +9,9 @@ fn run(link: &str) -> Simulated {
 #[test]
 fn the_rules_are_the_simulators_sabotages() {
     let mut ours: Vec<&str> = RULES.iter().map(|rule| rule.name).collect();
-    // The lab has no slow runs.
-    let shown = Sabotage::all().iter().filter(|sabotage| !sabotage.needs_slow_run());
+    // The lab has no slow runs and no tables.
+    let shown =
+        Sabotage::all().iter().filter(|sabotage| !sabotage.needs_slow_run() && !sabotage.needs_tables());
     let mut theirs: Vec<&str> = shown.map(|sabotage| sabotage.name).collect();
     ours.sort_unstable();
     theirs.sort_unstable();

@@ -1,10 +1,12 @@
 //! Clients of the catalogue: authors correct essays, pupils hand in, a project follows its folder, and a reader lists the texts.
 //!
 //! Each client has a queue of steps, and repeats a step until it is acknowledged. The [`Model`] judges every read, and the final state.
+//! The [`Uploader`], who answers questions about versions, has a model of its own.
 
 mod folder;
 mod model;
 mod steps;
+mod uploader;
 
 use crate::workload::Call;
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
@@ -21,6 +23,7 @@ use simulation::checker::Violation;
 use std::collections::VecDeque;
 use std::ops::Range;
 use steps::Step;
+use uploader::Uploader;
 
 const REQUESTS: Range<u64> = 500_000..1_000_000;
 
@@ -79,6 +82,7 @@ pub struct Library {
     clients: Vec<Client>,
     model: Model,
     folder: Folder,
+    uploader: Uploader,
     requests: u64,
     /// Whether the leader may have erased the trash and a project's earlier versions.
     may_evict: bool,
@@ -100,6 +104,7 @@ impl Library {
             clients: clients.into(),
             model: Model::default(),
             folder: Folder::default(),
+            uploader: Uploader::new(Rng::from_u64(seed ^ 0xd0b7)),
             requests: REQUESTS.start,
             may_evict: false,
             acknowledged: 0,
@@ -112,7 +117,7 @@ impl Library {
 
     /// Lets each idle client take its next step. Once the faults have ended, they only finish what they have begun.
     pub fn act(&mut self, now: Time, members: &[NodeId], is_troubled: bool) -> Vec<Call> {
-        let mut calls = Vec::new();
+        let mut calls = Vec::from_iter(self.uploader.act(now, members, is_troubled));
         for at in 0..self.clients.len() {
             if members.is_empty() || self.clients[at].waiting.is_some() || now < self.clients[at].rests_until
             {
@@ -157,13 +162,17 @@ impl Library {
         id: RequestId,
         result: Result<Reply, RequestError>,
     ) -> Result<Option<Call>, Violation> {
+        self.acknowledged += u64::from(result.is_ok());
+        if Uploader::has_sent(id) {
+            return self.uploader.answer(now, result).map_err(Violation::Workload);
+        }
+
         let is_waiting =
             |client: &Client| client.waiting.as_ref().is_some_and(|waiting| waiting.request == id);
         let at = self.clients.iter().position(is_waiting);
         let at = at.ok_or_else(|| Violation::Workload(format!("request {} was answered twice", id.0)))?;
         let Waiting { node, stage, mut upload, .. } =
             self.clients[at].waiting.take().expect("it was found by that");
-        self.acknowledged += u64::from(result.is_ok());
 
         if let Ok(Reply::UploadOpened { upload: opened }) = &result {
             upload = Some(*opened);
@@ -188,6 +197,7 @@ impl Library {
 
     /// The outcomes of the requests to a member that has crashed are unknown.
     pub fn lost(&mut self, node: NodeId) {
+        self.uploader.lost(node);
         for client in &mut self.clients {
             if client.waiting.take_if(|waiting| waiting.node == node).is_some() {
                 client.start_pass_again();
@@ -202,7 +212,12 @@ impl Library {
     }
 
     pub fn is_idle(&self) -> bool {
-        self.clients.iter().all(|client| client.waiting.is_none())
+        self.clients.iter().all(|client| client.waiting.is_none()) && self.uploader.is_idle()
+    }
+
+    /// The uploads that have raised the question that the model demands.
+    pub fn doubts(&self) -> u64 {
+        self.uploader.doubts
     }
 
     pub fn blocks(&self) -> impl Iterator<Item = Hash> {
@@ -212,6 +227,7 @@ impl Library {
     /// No node is running. The project starts again, and the pupils' teacher reopens the round.
     pub fn continue_from(&mut self, machine: &StateMachine) {
         self.model.continue_from(machine);
+        self.uploader.start_over();
         for client in &mut self.clients {
             match client.role {
                 Role::Project => client.steps = [Step::Compare].into(),
@@ -226,6 +242,9 @@ impl Library {
         if let Some(client) = self.clients.iter().find(|client| !client.steps.is_empty()) {
             return Ok(Some(format!("the last step of {:?}", client.role)));
         }
+        if !self.uploader.has_finished() {
+            return Ok(Some("the last step of the uploader".to_owned()));
+        }
 
         let state = machine.state();
         let texts: Vec<Document> = state.documents.values().cloned().collect();
@@ -234,6 +253,7 @@ impl Library {
         self.model
             .check_read(&self.model.promises(), &texts, &fields, &identities)
             .map_err(Violation::Workload)?;
+        self.uploader.check_listing(&texts, &fields, &identities).map_err(Violation::Workload)?;
         self.model.check_nothing_erased(machine, self.may_evict).map_err(Violation::Workload)?;
         self.folder.check_mirrored(&self.model, &texts, &identities).map_err(Violation::Workload)?;
         Ok(None)

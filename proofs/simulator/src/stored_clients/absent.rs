@@ -49,6 +49,10 @@ impl StoredClients {
         match *self {}
     }
 
+    pub fn doubts(&self) -> u64 {
+        match *self {}
+    }
+
     pub fn answers_checked(&self) -> u64 {
         match *self {}
     }

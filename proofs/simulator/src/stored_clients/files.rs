@@ -1,13 +1,15 @@
 //! The files that the clients import. Each row says who it is, so the model recognises it wherever it appears.
 
 use base::ids::{DocumentId, Hash};
-use catalogue::identity::Intent;
-use catalogue::{Fields, Placement, Reading, Rights};
+use catalogue::doubts::{Decision, DoubtKind};
+use catalogue::identity::{Doubt, Intent};
+use catalogue::{Answer, Fields, Placement, Query, Reading, Rights};
+use node::api::{Reply, Request};
 use node::state_machine::{Origin, Retention};
 use rows::labels::Label;
 use rows::{Builder, Cell, Values};
 use std::sync::Arc;
-use stored::tables::{ColumnCache, Import, Imported, NewTable};
+use stored::tables::{ColumnCache, Import, Imported, NewTable, answer_doubt};
 use stored::{Cluster, ServiceResult};
 
 /// About three rows.
@@ -74,21 +76,26 @@ impl File {
     pub fn table(self, id: DocumentId) -> NewTable {
         let reading =
             Reading { path: self.name().to_owned(), content: Hash::of(b""), options: Hash::of(b"") };
-        NewTable {
-            name: self.name().to_owned(),
-            label: Label::new(self.name(), None, TEXT_COLUMN),
-            text_columns: vec![TEXT_COLUMN.to_owned()],
-            retention: Retention::Keep,
-            rights: Rights::All,
-            placement: match self {
-                File::Reviews | File::Answers => Placement::File { file: None, intent: Intent::Replace },
-                File::Diary => Placement::Project { reading, part: String::new() },
-            },
-            fields: Fields::new(),
-            id: Some(id),
-            bytes: None,
-            download: None,
-        }
+        let placement = match self {
+            File::Reviews | File::Answers => Placement::File { file: None, intent: Intent::Replace },
+            File::Diary => Placement::Project { reading, part: String::new() },
+        };
+        new_table(self.name(), placement, Fields::new(), id)
+    }
+}
+
+pub fn new_table(name: &str, placement: Placement, fields: Fields, id: DocumentId) -> NewTable {
+    NewTable {
+        name: name.to_owned(),
+        label: Label::new(name, None, TEXT_COLUMN),
+        text_columns: vec![TEXT_COLUMN.to_owned()],
+        retention: Retention::Keep,
+        rights: Rights::All,
+        placement,
+        fields,
+        id: Some(id),
+        bytes: None,
+        download: None,
     }
 }
 
@@ -102,16 +109,49 @@ pub async fn import<C: Cluster>(
     if let Placement::Project { reading, .. } = &mut table.placement {
         reading.content = Hash::of(format!("{rows:?}").as_bytes());
     }
-    read(Import::begin(cluster, cache, table).await?, rows).await
+
+    loop {
+        let import = Import::begin(cluster.clone(), cache.clone(), table.clone()).await?;
+        match offer(import, &lines_of(rows)).await? {
+            Ok(imported) => return Ok(imported),
+            Err(doubt) if doubt.candidates.is_empty() => readmit_deleted_table(&cluster, &cache).await?,
+            Err(doubt) => panic!("a replacement has raised a question: {doubt}"),
+        }
+    }
 }
 
-/// Passes the rows to an import, and finishes it.
-pub async fn read<C: Cluster>(mut import: Import<C>, rows: &[Version]) -> ServiceResult<Imported> {
+/// Answers yes when the project asks whether a deleted table should count again, now that its file has changed.
+async fn readmit_deleted_table<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult<()> {
+    let reply = cluster.send(Request::ReadCatalogue { query: Query::Doubts }).await?;
+    let Reply::Catalogue(Answer::Doubts(open)) = reply else { unreachable!("another reply") };
+    for doubt in open.doubts.iter().filter(|doubt| doubt.kind == DoubtKind::DeletedTable) {
+        answer_doubt(cluster, cache, doubt.id, Decision::Yes(None)).await?;
+    }
+    Ok(())
+}
+
+fn lines_of(rows: &[Version]) -> Vec<(Version, Values)> {
+    rows.iter().map(|row| (*row, Values::new())).collect()
+}
+
+/// Passes the rows to an import that can raise no question, and finishes it.
+#[cfg(test)]
+pub async fn read<C: Cluster>(import: Import<C>, rows: &[Version]) -> ServiceResult<Imported> {
+    let outcome = offer(import, &lines_of(rows)).await?;
+    Ok(outcome.unwrap_or_else(|doubt| panic!("a replacement has several candidates: {doubt}")))
+}
+
+/// Passes rows to an import, each with some further cells, and finishes it.
+pub async fn offer<C: Cluster>(
+    mut import: Import<C>,
+    lines: &[(Version, Values)],
+) -> ServiceResult<Result<Imported, Doubt>> {
     let mut builder = Builder::new(str::to_owned);
     builder.group_bytes = GROUP_BYTES;
     let mut groups = Vec::new();
-    for (number, row) in (2..).zip(rows) {
-        let cells = row.cells();
+    for (number, (row, further)) in (2..).zip(lines) {
+        let mut cells = row.cells();
+        cells.extend(further.clone());
         let cells: Vec<Cell<'_>> =
             cells.iter().map(|(header, written)| Cell { column: builder.column(header), written }).collect();
         groups.extend(builder.push(row.text().as_bytes(), number, Some(&row.name()), cells.into_iter()));
@@ -129,8 +169,5 @@ pub async fn read<C: Cluster>(mut import: Import<C>, rows: &[Version]) -> Servic
         words_by_space: None,
         characters: None,
     };
-    Ok(import
-        .finish(origin)
-        .await?
-        .unwrap_or_else(|doubt| panic!("a replacement has several candidates: {doubt}")))
+    import.finish(origin).await
 }

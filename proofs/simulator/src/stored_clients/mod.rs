@@ -3,6 +3,7 @@
 //!
 //! Each client is a future. All are polled in a fixed order after every reply and tick, so they need no wakers.
 
+mod cases;
 mod files;
 mod model;
 mod questions;
@@ -85,7 +86,8 @@ impl StoredClients {
         self.tasks = match &self.subject {
             Subject::Tables { model, verify } => {
                 model.borrow_mut().rewind();
-                tables::all(|| tables::Client::new(self.room.clone(), model.clone()), *verify)
+                let client = || tables::Client::new(self.room.clone(), model.clone());
+                tables::all(client, *verify).into_iter().chain(cases::all(client)).collect()
             }
             Subject::Questions(client) => client.clone().tasks(),
         };
@@ -162,6 +164,12 @@ impl StoredClients {
     pub fn table_checks(&self) -> u64 {
         let Subject::Tables { model, .. } = &self.subject else { return 0 };
         model.borrow().checked
+    }
+
+    /// The imports that have raised the question that the model demands.
+    pub fn doubts(&self) -> u64 {
+        let Subject::Tables { model, .. } = &self.subject else { return 0 };
+        model.borrow().doubts
     }
 
     pub fn answers_checked(&self) -> u64 {

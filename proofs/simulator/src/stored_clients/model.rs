@@ -205,6 +205,8 @@ pub struct Model {
     /// The rows that were deleted from the project's table, and that its file still has. They must stay out.
     pub withdrawn: Vec<Version>,
     pub checked: u64,
+    /// The number of imports that have rightly raised a question.
+    pub doubts: u64,
 }
 
 struct History {

@@ -20,7 +20,7 @@ use stored::tables::{self, ColumnCache, Listing};
 use stored::{Catalogue, Cluster, ServiceResult};
 use words::Mode;
 
-const PAUSE: Duration = Duration::from_millis(500);
+pub const PAUSE: Duration = Duration::from_millis(500);
 
 /// The rows of [`File::Reviews`] that never change. Other keys are above theirs.
 const STEADY: [Version; 3] =
@@ -44,9 +44,9 @@ pub fn all(client: impl Fn() -> Client, verify: u8) -> Vec<Task> {
 }
 
 pub struct Client {
-    room: Room,
-    model: Rc<RefCell<Model>>,
-    cache: Arc<ColumnCache>,
+    pub room: Room,
+    pub model: Rc<RefCell<Model>>,
+    pub cache: Arc<ColumnCache>,
 }
 
 pub fn pick<T>(rng: &mut Rng, all: impl Iterator<Item = T>) -> Option<T> {
@@ -71,8 +71,13 @@ impl Client {
         Client { room, model, cache: Arc::default() }
     }
 
+    /// The first version of a row that no file has had.
+    pub fn new_row(&self) -> Version {
+        Version { key: STEADY.len() as u32 + self.model.borrow_mut().next_number(), number: 0 }
+    }
+
     /// Repeats some requests at any member until they succeed.
-    async fn persist<T>(&self, requests: impl AsyncFn(Link) -> ServiceResult<T>) -> Result<T, String> {
+    pub async fn persist<T>(&self, requests: impl AsyncFn(Link) -> ServiceResult<T>) -> Result<T, String> {
         loop {
             if let Some(outcome) = tolerate(requests(self.room.connect().await).await)? {
                 return Ok(outcome);
@@ -192,7 +197,7 @@ impl Client {
         rows.extend(pick(rng, content.stored().filter(has_left)).filter(|_| rng.below(2) == 0));
 
         let wanted = if file == File::Answers { 2 } else { 8 };
-        let new = (rows.len()..wanted).map(|_| Version { key: STEADY.len() as u32 + number(), number: 0 });
+        let new = (rows.len()..wanted).map(|_| self.new_row());
         for row in new.chain(STEADY.into_iter().filter(|_| file == File::Reviews)) {
             rows.insert(rng.below(rows.len() as u64 + 1) as usize, row);
         }

@@ -8,7 +8,8 @@ use super::{StoredClients, Subject, Task};
 use crate::world::run_calmly;
 use base::ids::{DocumentId, UploadId};
 use base::time::Duration;
-use catalogue::Rights;
+use catalogue::identity::{InDoubt, Intent};
+use catalogue::{Fields, Placement, Rights};
 use node::api::{ErrorCode, Reply, Request};
 use node::state_machine::{JobKind, JobOptions, JobState, Retention, TextFields};
 use simulation::checker::Violation;
@@ -234,6 +235,48 @@ fn a_table_that_cannot_be_read_is_neither_skipped_nor_added_again() {
 }
 
 #[test]
+fn an_export_under_another_name_is_not_added_while_a_table_cannot_be_read() {
+    tell(async |link| {
+        let rows = [1, 2, 3, 4].map(|key| row(key, 0));
+        import(&link, &rows).await;
+        let blind = Intercepted { link: link.clone(), handler: Rc::default(), has_blocks: false };
+        let export = |in_doubt| {
+            let placement = Placement::File { file: None, intent: Intent::Add(in_doubt) };
+            let table = files::new_table("export.csv", placement, Fields::new(), link.new_id());
+            files::import(blind.clone(), Arc::default(), table, &rows)
+        };
+
+        assert_eq!(export(InDoubt::Ask).await.unwrap_err().code, ErrorCode::NotReady);
+        assert_eq!(counted(&link).await, rows);
+        export(InDoubt::KeepBoth).await.unwrap();
+    });
+}
+
+#[test]
+fn an_import_is_not_added_beside_a_namesake_that_has_appeared_and_cannot_be_read() {
+    tell(async |link| {
+        let blind = Intercepted { link: link.clone(), handler: Rc::default(), has_blocks: false };
+        let slow = Import::begin(blind, Arc::default(), reviews(&link)).await.unwrap();
+        import(&link, &[row(1, 0)]).await;
+        assert!(files::read(slow, &[row(1, 1)]).await.is_err());
+        assert_eq!(counted(&link).await, [row(1, 0)]);
+    });
+}
+
+#[test]
+fn a_condition_that_all_rows_meet_spares_rows_that_were_imported_meanwhile() {
+    tell(async |link| {
+        import(&link, &[row(1, 0)]).await;
+        let plan = catalogue(&link).await.deletion(&["key=k1".to_owned()]).unwrap();
+        import(&link, &[row(1, 0), row(2, 0)]).await;
+
+        let deletion = Request::DeleteTexts { ids: plan.current, rows: plan.rows, keeps_results: false };
+        link.send(deletion).await.unwrap();
+        assert_eq!(counted(&link).await, [row(2, 0)]);
+    });
+}
+
+#[test]
 fn a_temporary_table_replaces_nothing() {
     tell(async |link| {
         import(&link, &[row(1, 0)]).await;
@@ -250,6 +293,20 @@ fn of_two_first_imports_at_once_the_one_that_ends_later_counts() {
         import(&link, &[row(1, 0)]).await;
         files::read(slow, &[row(1, 1)]).await.unwrap();
         assert_eq!(counted(&link).await, [row(1, 1)]);
+    });
+}
+
+#[test]
+fn an_import_that_the_same_file_overtakes_stores_no_row_again() {
+    tell(async |link| {
+        import(&link, &[row(1, 0)]).await;
+        let rows = [row(1, 0), row(2, 0)];
+        let slow = Import::begin(link.clone(), Arc::default(), reviews(&link)).await.unwrap();
+        let (_, ids) = import(&link, &rows).await;
+
+        let repeated = files::read(slow, &rows).await.unwrap();
+        assert_eq!(repeated.rows, [(ids[0], true), (ids[1], true)]);
+        assert_eq!(counted(&link).await, rows);
     });
 }
 
