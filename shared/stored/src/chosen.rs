@@ -147,7 +147,7 @@ impl Catalogue {
 
     /// The texts that any of these selections names, for a deletion or for new fields.
     ///
-    /// It refuses a blank selection, a condition without a value, and a name that several sources have. `=` matches values as written.
+    /// It refuses a blank selection, a condition without a value or while a table cannot be read, and a name that several sources have. `=` matches values as written.
     /// Also returns the tables that are named themselves.
     pub fn choose_to_change(
         &self,
@@ -372,6 +372,11 @@ impl Choice {
                     all.iter().filter(|text| stored != Stored::Once || text.word_list().is_none()).collect();
             } else {
                 let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
+
+                // The change would report success, and miss the rows that cannot be tested.
+                if purpose == Purpose::Change {
+                    tables.unreadable.iter().try_for_each(|table| tables.check_readable(table.id))?;
+                }
                 named =
                     matching(catalogue, (conditions, purpose), &mut rows, &mut choice.warnings, checkpoint)?;
                 if stored == Stored::Once {
@@ -381,7 +386,7 @@ impl Choice {
             choice.texts.extend(named.iter().map(|text| text.id));
             choice.rows.iter_mut().zip(rows).for_each(|(all, own)| *all |= own);
 
-            // A deletion by a condition must not reach all rows of a table whose cells are unknown.
+            // A list by a condition must not have a whole table whose cells are unknown.
             if term.name == "*" || stored == Stored::Once {
                 choice.unreadable.extend(tables.unreadable.iter().map(|table| table.id));
             }

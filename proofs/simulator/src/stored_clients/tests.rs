@@ -229,6 +229,8 @@ fn a_table_that_cannot_be_read_is_neither_skipped_nor_added_again() {
 
         assert!(tables::describe_rows(&blind, &cache, table, &[(ids[0], field("code", "x"))]).await.is_err());
         assert!(tables::make_current(&blind, &cache, &[ids[0]].into(), Rights::All).await.is_err());
+        let unread = Catalogue::read(&blind, &cache).await.unwrap();
+        assert_eq!(unread.deletion(&["key=k1".to_owned()]).unwrap_err().code, ErrorCode::NotReady);
         assert!(files::import(blind, Arc::default(), reviews(&link), &[row(1, 2)]).await.is_err());
         assert_eq!(counted(&link).await, [row(1, 1)]);
     });

@@ -10,10 +10,12 @@ use crate::stored_clients::tables::{Client, pick};
 use base::ids::DocumentId;
 use base::rng::Rng;
 use catalogue::identity::Intent;
-use node::api::ErrorCode;
-use rows::Values;
+use node::api::{ErrorCode, Request};
+use rows::{RowSet, Values};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
+use stored::Cluster as _;
+use stored::tables::Listing;
 
 /// The value that the condition names.
 const WITHDRAWN: &str = "no";
@@ -185,17 +187,35 @@ impl Client {
         consent: &Consent,
         progress: &RefCell<Progress>,
     ) -> Result<Vec<DocumentId>, String> {
-        let (view, table) = self.checked_view(case, progress).await?;
-        let ids = match view.catalogue.deletion(&[format!("{}={WITHDRAWN}", consent.column)]) {
-            Ok(plan) => [plan.earlier, plan.current].concat(),
-            Err(error) if error.code == ErrorCode::NotFound => Vec::new(),
-            Err(error) => return Err(format!("a deletion by a condition was refused: {error}")),
+        let (ids, table) = loop {
+            let (view, table) = self.checked_view(case, progress).await?;
+            match view.catalogue.deletion(&[format!("{}={WITHDRAWN}", consent.column)]) {
+                Ok(plan) => break ([plan.earlier, plan.current].concat(), table),
+                Err(error) if error.code == ErrorCode::NotFound => break (Vec::new(), table),
+                // Another client's table cannot be read at the moment.
+                Err(error) if error.code == ErrorCode::NotReady => self.room.pause(WATCH_PAUSE).await,
+                Err(error) => return Err(format!("a deletion by a condition was refused: {error}")),
+            }
         };
 
         progress.borrow_mut().selected = consent.select(&table);
-        self.delete(ids.clone()).await?;
+        self.delete_rows(ids.clone()).await?;
         progress.borrow_mut().is_deleted = true;
         Ok(ids)
+    }
+
+    /// Sends the rows either as a list, or as the set that a deletion uses for many.
+    async fn delete_rows(&self, ids: Vec<DocumentId>) -> Result<(), String> {
+        let as_set = self.room.rng().below(2) == 0;
+        let Some(&first) = ids.first().filter(|_| as_set) else { return self.delete(ids).await };
+
+        self.persist(async |link| {
+            let tables = Listing::read(&link).await?.tables.tables;
+            let own = tables.iter().filter(|table| rows::is_in_table(table.id, first));
+            let rows = own.map(|table| RowSet::new(table.id, &ids)).collect();
+            link.send(Request::DeleteTexts { ids: Vec::new(), rows, keeps_results: false }).await.map(drop)
+        })
+        .await
     }
 
     async fn watch(&self, case: &Case, progress: &RefCell<Progress>) -> Result<(), String> {
