@@ -18,7 +18,9 @@ const ROUTE: &str = "project/doubts";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum YesOrNo {
+    /// The file continues or replaces the stored text, or a deleted table counts again
     Yes,
+    /// They are different texts, or a deleted table stays out
     No,
 }
 
