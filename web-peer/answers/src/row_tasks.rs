@@ -9,7 +9,7 @@ use node::api::ErrorCode;
 use node::state_machine::TextFields;
 use questions::fields::normalised;
 use questions::row_groups::Standing;
-use rows::rows_of;
+use rows::{RowSet, rows_of};
 use std::collections::{BTreeMap, BTreeSet};
 use stored::tables::{ColumnCache, describe_rows, make_current};
 use stored::{Catalogue, ServiceResult, request_error};
@@ -22,6 +22,12 @@ pub async fn run(node: &NodeLink, cache: &ColumnCache, task: &str) -> ServiceRes
     let mut found = Vec::new();
     match task {
         RowTask::Find(cells) => found = find(&catalogue, &cells),
+        RowTask::WithVersions(rows) => {
+            let plan = catalogue.deletion(&Vec::from_iter(rows.iter().map(ToString::to_string)))?;
+            let in_sets = plan.rows.iter().flat_map(RowSet::rows);
+            let ids: Vec<DocumentId> = plan.earlier.into_iter().chain(plan.current).chain(in_sets).collect();
+            return Ok(serde_json::to_string(&ids).expect("ids are JSON"));
+        }
         RowTask::Describe(changes) => {
             for (table, changes) in by_table(&catalogue, changes)? {
                 describe_rows(node, cache, table, &changes).await?;

@@ -31,7 +31,7 @@ pub enum Done {
     },
     /// The table was not stored.
     InDoubt(Doubt),
-    /// The rows that a [`RowTask`] has found, as a JSON list of `api::DocumentView`.
+    /// The rows that a [`RowTask`] has found, as a JSON list of `api::DocumentView` or of ids.
     Rows(String),
 }
 
@@ -40,6 +40,8 @@ pub enum Done {
 pub enum RowTask {
     /// Finds the rows that these cells of a sheet may name, with their earlier versions.
     Find(Vec<String>),
+    /// Lists the ids that a deletion of these rows takes, in its order. They include all earlier versions, also those in the trash.
+    WithVersions(Vec<DocumentId>),
     /// Sets fields. An empty value removes one.
     Describe(Vec<(DocumentId, TextFields)>),
     /// Lets an earlier version count instead of the current one.

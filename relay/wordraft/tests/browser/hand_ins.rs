@@ -115,7 +115,8 @@ async fn a_pupil_whose_name_was_corrected_replaces_her_text_and_another_name_is_
         shows(&pupil, "#own .essay", text).await;
         pupil.run("return window.asked").await.as_str().unwrap().to_owned()
     };
-    let texts = async || testkit::wordraft(&["words", "--json", "--relay", &link], b"").await.json()["texts"].clone();
+    let texts =
+        async || testkit::wordraft(&["words", "--json", "--relay", &link], b"").await.json()["texts"].clone();
 
     assert!(correct("Ana", "We swam in the sea.").await.starts_with("Replace “Summer” by Ana?"));
     assert_eq!(texts().await, 1);

@@ -268,10 +268,14 @@ async fn a_sheet_sets_the_fields_of_rows_and_can_be_undone() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn the_earlier_version_of_a_row_is_read_and_restored() {
+async fn the_earlier_version_of_a_row_is_read_and_restored_and_is_deleted_with_it() {
     let relay = TestRelay::start(1).await;
     let browser = Browser::start().await;
-    restore_a_row(&open(&browser, &relay).await).await;
+    let tab = open(&browser, &relay).await;
+    restore_a_row(&tab).await;
+
+    tab.click("#documents [aria-label='Delete second']").await;
+    see_stored(&relay, "only the other row", |rows| rows.len() == 1 && rows[0]["name"] == "first").await;
 }
 
 #[tokio::test]

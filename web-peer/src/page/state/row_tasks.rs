@@ -1,7 +1,8 @@
-//! Finds, describes and restores rows that are stored in groups. A worker of this tab does that, so it needs no server.
+//! Finds, describes, deletes and restores rows that are stored in groups. A worker of this tab does that, so it needs no server.
 
 use super::controller::{Controller, describe};
 use super::group_import::start_worker;
+use super::model::Model;
 use super::question::Question;
 use crate::page::browser::address;
 use api::DocumentView;
@@ -26,6 +27,23 @@ impl Controller {
             self.run_task(&RowTask::Describe(rows)).await?;
         }
         Ok(())
+    }
+
+    /// Like [`Controller::delete`]. Only the blocks of their tables know the earlier versions of rows, which would otherwise count again.
+    pub fn delete_with_versions(&self, model: &Model, document: DocumentId, ids: Vec<DocumentId>) {
+        let is_row = |id: &DocumentId| model.table_of(*id).is_some_and(|table| table.id != *id);
+        let (rows, texts): (Vec<_>, Vec<_>) = ids.into_iter().partition(is_row);
+        if rows.is_empty() {
+            return self.delete(document, texts);
+        }
+
+        self.spawn(async move |controller| {
+            let found = controller.run_task(&RowTask::WithVersions(rows)).await;
+            match found.and_then(|ids| serde_json::from_str(&ids).map_err(|error| error.to_string())) {
+                Ok(rows) => controller.delete(document, [rows, texts].concat()),
+                Err(why) => controller.report(format!("Nothing was deleted: {why}")),
+            }
+        });
     }
 
     /// Like [`Controller::restore`].

@@ -312,6 +312,13 @@ fn Actions(ActionsProps { document, model, may_change }: &ActionsProps) -> Html 
     let rereadings = GENRES.map(|(genre, label)| (label, reread(genre)));
     let may_reread = may_reread(&model.0.borrow(), id);
     let is_in_project = model.0.borrow().is_in_project(id);
+    let delete = controller.on_click({
+        let model = model.clone();
+        move |controller| {
+            let model = model.0.borrow();
+            controller.delete_with_versions(&model, id, model.texts_of_rows(&[id].into()));
+        }
+    });
     let model = model.clone();
     let texts = move || model.0.borrow().texts_of_rows(&[id].into());
     if *is_renaming {
@@ -332,7 +339,7 @@ fn Actions(ActionsProps { document, model, may_change }: &ActionsProps) -> Html 
                     { action("Rename", Callback::from(move |_| is_renaming.set(true))) }
                 }
                 { for rereadings.into_iter().filter(|_| may_reread).map(|(label, onclick)| action(label, onclick)) }
-                { action("Delete", controller.on_click(move |it| it.delete(id, texts()))) }
+                { action("Delete", delete) }
             }
         </span>
     }

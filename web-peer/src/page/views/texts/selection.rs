@@ -121,8 +121,8 @@ impl Selection {
                 let Some(&first) = rows.first() else { return };
                 let all: Texts = model.texts_of_rows(&rows).into_iter().collect();
                 // The first goes last, so that its row shows the deletion until it is complete.
-                controller
-                    .delete(first, all.iter().copied().filter(|id| *id != first).chain([first]).collect());
+                let ids = all.iter().copied().filter(|id| *id != first).chain([first]).collect();
+                controller.delete_with_versions(&model, first, ids);
                 state.dispatch(Change::Deleted(first, rows.len(), Rc::new(all)));
             })
         };
