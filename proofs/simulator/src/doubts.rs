@@ -128,7 +128,7 @@ impl Case {
         let file = self.files.get(rng.below(3) as usize).copied().filter(|file| !is_shared(file));
 
         let intent = if rng.below(2) == 0 { Intent::Add(InDoubt::Ask) } else { Intent::Follow(InDoubt::Ask) };
-        Offer { source: Source { name, file, year }, intent }
+        Offer { source: Source { year, ..Source::new(&name, file) }, intent }
     }
 
     /// `shares_rows` says whether a stored table has enough of the offer's rows to be another export of the same data.

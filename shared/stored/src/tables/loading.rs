@@ -59,8 +59,13 @@ impl Listing {
         Listing::of(cluster.send(Request::ListTexts).await?)
     }
 
-    /// Reads the columns that the cache lacks.
-    pub async fn load<C: Cluster>(self, cluster: &C, cache: &ColumnCache) -> ServiceResult<Catalogue> {
+    /// Reads the columns that the cache lacks. If it `may_give_up`, the result is `None` once a block is missing and the texts have changed.
+    async fn load<C: Cluster>(
+        self,
+        cluster: &C,
+        cache: &ColumnCache,
+        may_give_up: bool,
+    ) -> ServiceResult<Option<Catalogue>> {
         let Listing { version, mut texts, mut fields, mut identities, tables: listing } = self;
         let mut stubs: Vec<Document> = texts.extract_if(.., |text| text.is_table()).collect();
         let mut tables = Tables {
@@ -94,7 +99,16 @@ impl Listing {
                     known.extend(columns);
                     tables.stored.push(stored);
                 }
-                Err(error) if is_lost(&error) => tables.unreadable.push(stored.text),
+                Err(error) if is_lost(&error) => {
+                    // A later version may have taken the place of the blocks. Each search for an erased block can take many seconds.
+                    if may_give_up
+                        && cluster.send(Request::GetTextsVersion).await? != Reply::TextsVersion(version)
+                    {
+                        cache.columns.lock().append(&mut known);
+                        return Ok(None);
+                    }
+                    tables.unreadable.push(stored.text);
+                }
                 Err(error) => return Err(error),
             }
         }
@@ -107,7 +121,7 @@ impl Listing {
             &mut identities,
         );
         tables.rows = Arc::new(RowList::new(sources));
-        Ok(Catalogue {
+        Ok(Some(Catalogue {
             version,
             texts,
             fields: Arc::new(fields),
@@ -115,27 +129,21 @@ impl Listing {
             tables: Arc::new(tables),
             transcripts: listing.transcripts,
             ..Catalogue::default()
-        })
+        }))
     }
 }
 
 impl Catalogue {
     /// Has every change that was acknowledged before the call.
     pub async fn read<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult<Catalogue> {
-        let mut catalogue = Listing::read(cluster).await?.load(cluster, cache).await?;
-        for _ in 1..ATTEMPTS_MAX {
-            if catalogue.tables.unreadable.is_empty() {
-                break;
-            }
-
-            // A later version may have taken the place of the blocks.
+        let mut attempt = 1;
+        loop {
             let listing = Listing::read(cluster).await?;
-            if listing.version == catalogue.version {
-                break;
+            if let Some(catalogue) = listing.load(cluster, cache, attempt < ATTEMPTS_MAX).await? {
+                return Ok(catalogue);
             }
-            catalogue = listing.load(cluster, cache).await?;
+            attempt += 1;
         }
-        Ok(catalogue)
     }
 }
 

@@ -263,6 +263,11 @@ impl Model {
 
     /// Whether `wordraft open --project` keeps texts of this room equal to a folder.
     pub fn is_project(&self) -> bool {
+        self.kept_as.is_some() && self.has_project_texts()
+    }
+
+    /// A program can also keep a project in a room that is not kept, over HTTP.
+    pub fn has_project_texts(&self) -> bool {
         self.identities.0.values().any(|identity| identity.is_in_project)
     }
 

@@ -56,7 +56,7 @@ pub fn Explorer(props: &ModelProps) -> Html {
                     <versions::Replaced model={model.clone()} />
                     <names::Suggestion model={model.clone()} />
                 }
-                if address::is_for_manager() && (model.kept_as.is_some() || model.is_project()) {
+                if address::is_for_manager() && (model.kept_as.is_some() || model.has_project_texts()) {
                     <super::project_doubts::ProjectDoubts model={model.clone()} />
                 }
                 <tables::Incomplete model={model.clone()} />

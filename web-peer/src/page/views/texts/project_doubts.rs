@@ -49,7 +49,7 @@ pub fn ProjectDoubts(ModelProps { model }: &ModelProps) -> Html {
     let is_sending = use_state(|| false);
 
     // Other rooms are asked only once, in case a project has lost all its texts.
-    let revision = model.is_project().then_some(model.texts_changed);
+    let revision = model.has_project_texts().then_some(model.texts_changed);
     use_effect_with((revision, *answers), {
         let list = list.setter();
         move |_| {
