@@ -292,7 +292,7 @@ fn waiting_tables(rows: &[bool], catalogue: &Catalogue) -> Vec<String> {
         for name in &identity.waiting_tables {
             if rows[catalogue.tables.rows.slots_of_table(number)].contains(&true) {
                 warnings.push(format!(
-                    "{name} does not count yet, because it may be a new version of {}. The project reads it once that has been answered",
+                    "the table {name} does not count yet, because it may be a new version of {}. The project reads it once that has been answered",
                     table.text.name
                 ));
             }
