@@ -57,10 +57,11 @@ pub fn WordList(props: &Props) -> Html {
         .as_deref()
         .and_then(|ids| ids.as_ref().ok())
         .and_then(|ids| model.count_of(ids, (mode, JobKind::Words)));
-    // The earlier totals stay while new texts are counted.
+    // The earlier totals stay while new texts are counted. Rows get no count, so the totals would stay for good.
     let done = use_memo((texts.clone(), mode), |_| Cell::new(None));
     done.update(|done| job.filter(|job| matches!(job.state, JobState::Done(_))).map(|job| job.id).or(done));
-    let job = done.get().and_then(|id| model.jobs.get(&id)).or(job);
+    let awaits_count = job.is_some() || !model.has_tables();
+    let job = done.get().filter(|_| awaits_count).and_then(|id| model.jobs.get(&id)).or(job);
 
     let all = job.filter(|_| texts.is_empty() && model.follows_texts()).map(|job| {
         html! { <span class="among">{ format!(" · {}", plural(Selected::of_ids(model, &job.documents).len() as u64, "text", "texts")) }</span> }
