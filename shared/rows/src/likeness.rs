@@ -36,14 +36,23 @@ impl Likeness {
         Likeness { content, distinctive }
     }
 
-    /// Whether both have most of the smaller one's distinctive rows.
+    /// Whether both have most of the smaller one's distinctive rows, and too many for chance.
     pub fn shares_rows_with(&self, other: &Likeness) -> bool {
+        self.has_most_in_common(other, SHARED_ROWS_MIN)
+    }
+
+    /// Whether two tables that have had the same place are versions of each other. The place is evidence too, so few rows suffice.
+    pub fn agrees_with(&self, other: &Likeness) -> bool {
+        self.content == other.content || self.has_most_in_common(other, 1)
+    }
+
+    fn has_most_in_common(&self, other: &Likeness, shared_min: usize) -> bool {
         let mut both = [&self.distinctive, &other.distinctive];
         both.sort_by_key(|keys| keys.len());
         let [smaller, larger] = both;
 
         let shared = smaller.iter().filter(|key| larger.binary_search(key).is_ok()).count();
-        shared >= SHARED_ROWS_MIN && 2 * shared > smaller.len()
+        shared >= shared_min && 2 * shared > smaller.len()
     }
 }
 
@@ -78,6 +87,13 @@ mod tests {
         let rows = |rows: u64| table((0..rows).map(|text| (text, 0)));
         assert!(!rows(3).shares_rows_with(&rows(3)));
         assert!(rows(4).shares_rows_with(&rows(4)));
+    }
+
+    #[test]
+    fn at_one_place_most_of_a_few_rows_suffice() {
+        let first = table([(1, 0), (2, 0)]);
+        assert!(first.agrees_with(&table([(1, 0), (2, 0), (3, 0)])));
+        assert!(!first.agrees_with(&table([(1, 0), (3, 0)])));
     }
 
     #[test]

@@ -451,9 +451,10 @@ async fn a_table_with_other_rows_gets_the_typed_fields_of_a_missing_one_only_by_
     let stays = json!(["S", {"id": "S"}]);
     fs::remove_file(survey.path("answers.csv")).unwrap();
     survey.see_texts(json!([stays])).await;
-    survey.write("answers.csv", "id,text\nP1,answer 1\n");
-    survey.see_texts(json!([["P1", {"id": "P1"}], stays])).await;
+    survey.write("answers.csv", "id,text\nP1,answer 1\nQ,another\n");
+    let other = json!(["Q", {"id": "Q"}]);
+    survey.see_texts(json!([["P1", {"id": "P1"}], other, stays])).await;
 
     survey.answer("missing_file", &["yes"]).await;
-    survey.see_texts(json!([["P1", {"id": "P1", "mark": "A"}], stays])).await;
+    survey.see_texts(json!([["P1", {"id": "P1", "mark": "A"}], other, stays])).await;
 }

@@ -55,10 +55,9 @@ pub(super) async fn add_resemblance<C: Cluster>(
         }
 
         let Some(theirs) = theirs else { continue };
-        let shares_rows = own.shares_rows_with(&theirs.likeness);
-        if listed.place == place && (shares_rows || own.content == theirs.likeness.content) {
+        if listed.place == place && own.agrees_with(&theirs.likeness) {
             found.table = Some(listed.id);
-        } else if shares_rows && listed.place.path() != place.path() {
+        } else if listed.place.path() != place.path() && own.shares_rows_with(&theirs.likeness) {
             agreeing.push(listed.id);
         }
     }
