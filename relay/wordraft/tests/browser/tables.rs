@@ -274,6 +274,7 @@ async fn the_earlier_version_of_a_row_is_read_and_restored_and_is_deleted_with_i
     let tab = open(&browser, &relay).await;
     restore_a_row(&tab).await;
 
+    tab.click("#documents .name").await;
     tab.click("#documents [aria-label='Delete second']").await;
     see_stored(&relay, "only the other row", |rows| rows.len() == 1 && rows[0]["name"] == "first").await;
 }
