@@ -152,9 +152,9 @@ pub enum DoubtReason {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct DoubtCandidate {
-    /// Its id.
+    /// The id of the text or table.
     pub id: DocumentId,
-    /// Its name.
+    /// The name of the text or table.
     pub name: String,
 }
 

@@ -23,7 +23,7 @@ pub struct Placed {
 /// Why a text was not stored. Neither happens to an upload without a description.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Unplaced {
-    /// It may be a version of a stored text.
+    /// The upload may be a version of a stored text.
     InDoubt(Doubt),
     /// A person has deleted it from its project.
     Withdrawn,

@@ -104,7 +104,7 @@ enum Command {
     },
     /// Answer one of those doubts
     Answer {
-        /// Its id, as `documents doubts` shows it
+        /// The id of the doubt, as `documents doubts` shows it
         id: DocumentId,
         /// The answer to its question
         reply: YesOrNo,

@@ -40,7 +40,7 @@ fn choices(doubt: &DoubtView) -> Vec<(String, DoubtAnswer)> {
     }
 }
 
-/// It is hidden while nothing is in doubt.
+/// Shows the first open doubts with their buttons, and nothing if there are none.
 #[component]
 pub fn ProjectDoubts(ModelProps { model }: &ModelProps) -> Html {
     let controller = use_controller();
