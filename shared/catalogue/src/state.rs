@@ -2,7 +2,7 @@
 
 use crate::doubts::{DoubtIndex, Unsettled};
 use crate::migrate::{Conversion, is_own_field};
-use crate::records::{Entry, File, Folder, Place, Pupil, Round, Source, SourceId, Why};
+use crate::records::{Entry, File, Folder, Place, Pupil, Round, RoundState, Source, SourceId, Why};
 use crate::{
     BATCH_MAX, CopySet, Field, Fields, Origin, Relations, TRASH_DAYS_DEFAULT, Table, Text, Texts, TextsMut,
 };
@@ -106,6 +106,12 @@ impl Catalogue {
 
     pub fn place_of(&self, text: DocumentId) -> &Place {
         self.source_of(text).map_or(&Place::Loose, |source| &source.place)
+    }
+
+    /// Whether the text, or a later version of it, was handed in for a round that has not been revealed.
+    pub fn is_unrevealed(&self, text: DocumentId) -> bool {
+        let Place::HandIn { round, .. } = self.place_of(text) else { return false };
+        self.rounds.get(round).is_none_or(|round| round.state != RoundState::Revealed)
     }
 
     pub fn transcripts(&self) -> &BTreeSet<DocumentId> {
