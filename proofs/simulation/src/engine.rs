@@ -164,7 +164,7 @@ impl<E> Engine<E> {
         let disk = &mut self.members.get_mut(&node)?.disk;
         let (ticket, result) = match operation {
             BlockOp::Put { ticket, .. } if refused => (ticket, Err(BlockError::Full)),
-            BlockOp::Put { ticket, name, bytes } if !name.is_of(Hash::of(&bytes)) => {
+            BlockOp::Put { ticket, name, bytes, .. } if !name.is_of(Hash::of(&bytes)) => {
                 (ticket, Err(BlockError::Damaged))
             }
             BlockOp::Put { ticket, name, .. } => {

@@ -469,6 +469,9 @@ pub const UNREFERENCED_BLOCK_AGE_MAX: Duration = Duration::from_secs(6 * 60 * 60
 /// Disk space that blocks leave free for the log. A node that cannot write its log has to stop.
 pub const DISK_SPARE_BYTES: u64 = 64 << 20;
 
+/// What a full store takes beyond its limits to erase deleted rows, since their groups are written again before the old ones can go.
+pub const OVERDRAFT_BYTES: u64 = 16 << 20;
+
 /// Stands for "no limit".
 pub const UNBOUNDED: u64 = u64::MAX;
 

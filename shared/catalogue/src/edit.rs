@@ -53,6 +53,8 @@ pub struct Upload {
     pub copied_rows: Vec<CopiedRows>,
     /// If it is a table: the texts that go to the trash, because they were its rows.
     pub former_rows: Vec<DocumentId>,
+    /// It writes a table's groups again without what was deleted from them, so it finds space in a full store.
+    pub is_erasure: bool,
 }
 
 impl Upload {
@@ -67,6 +69,7 @@ impl Upload {
             word_list: None,
             copied_rows: Vec::new(),
             former_rows: Vec::new(),
+            is_erasure: false,
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::Node;
 use crate::consensus::apply::Applied;
 use crate::contract::RequestId;
 use crate::proposals::Query;
-use crate::state_machine::{Change, KeyHappened, Outcome, Rejection, Stamped, is_reserved};
+use crate::state_machine::{Change, Outcome, Rejection, Stamped};
 use base::ids::JobId;
 use base::time::{Duration, Time};
 use raft::{Index, Payload};
@@ -33,7 +33,8 @@ pub struct Chores {
 
 #[derive(Debug, Default)]
 pub(crate) struct Erasure {
-    /// When to compact the log, which has the names and fields of deleted texts, and the top words of deleted results.
+    /// When to compact the log, which has the names and fields of deleted texts, the top words of deleted results, and the
+    /// former values of keys.
     pub log_due: Option<Time>,
     not_before: Time,
     barrier: Option<Barrier>,
@@ -81,9 +82,7 @@ impl Node {
             | Change::ValueDropped
             | Change::ResultDeleted(_) => true,
             Change::JobForgotten(_) => applied.forgets_job,
-            // Locks and caches delete their keys all the time, and a snapshot for each would interrupt their watches.
-            Change::Key(event) => event.happened == KeyHappened::Deleted && is_reserved(&event.key),
-            _ => false,
+            other => other.drops_key_value(),
         };
         // A command that came too late may repeat a deleted text's name or fields.
         let is_late = matches!(applied.outcome, Some(Outcome::Rejected(Rejection::NoDocument(_))));

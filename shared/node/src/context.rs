@@ -11,6 +11,7 @@ use super::membership::reservation::Reservation;
 use super::observe::names::LoggedMembers;
 use crate::program::Program;
 use crate::state_machine::{Author, Command, NewText, State, StateMachine};
+use crate::wire::invitation::Permission;
 use crate::wire::peer::{LostEntries, PeerMessage, Redundancy};
 use crate::wire::session::{Class, Profile};
 use base::ids::{Kind, NodeId};
@@ -354,6 +355,12 @@ impl Context<'_> {
     /// The cluster time: exact on the leader, estimated elsewhere.
     pub fn cluster_time(&self) -> Time {
         if self.is_leader() { self.clock.stamp(self.now) } else { self.clock.estimate(self.now) }
+    }
+
+    /// Whether this node or a connected one may do everything in the room.
+    pub fn manages(&self, node: NodeId) -> bool {
+        let profile = if node == self.me { Some(self.profile) } else { self.peers.get(&node) };
+        profile.is_some_and(|profile| profile.permission == Permission::Manage)
     }
 
     /// Sends a message without waiting for the log to be persisted.

@@ -197,6 +197,29 @@ impl From<RelayNotice> for ClientFrame {
     }
 }
 
+/// The space that a write may use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub enum Allowance {
+    Normal,
+    /// The block replaces one that has deleted rows.
+    Overdraft,
+}
+
+impl Allowance {
+    /// The bytes by which the write may exceed the store's limit.
+    pub fn extra_bytes(self) -> u64 {
+        match self {
+            Allowance::Normal => 0,
+            Allowance::Overdraft => base::limits::OVERDRAFT_BYTES,
+        }
+    }
+
+    /// The bytes of its disk that the write has to leave free.
+    pub fn spare_bytes(self) -> u64 {
+        base::limits::DISK_SPARE_BYTES - self.extra_bytes()
+    }
+}
+
 /// An operation on the block store, which is separate from the log so that bulk writes never delay a vote. Puts and
 /// deletes take effect in order.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -206,6 +229,7 @@ pub enum BlockOp {
         ticket: Ticket,
         name: BlockName,
         bytes: Bytes,
+        allowance: Allowance,
     },
     /// Reads up to `bytes_max` bytes at `offset`. A read from offset 0 verifies the whole block first.
     Get {

@@ -1,7 +1,8 @@
-//! Authorization of peers. Contributors may add texts, count them, and change or delete only what they added. The relay
+//! Authorization of peers. Contributors may add texts, count those that they may read, and change or delete only what they added. The relay
 //! attests each member's permission, and the other members enforce it.
 
 use super::context::Env;
+use crate::data::secrecy;
 use crate::state_machine::{Author, Command, Rejection, Uploaded};
 use crate::wire::invitation::Permission;
 use crate::wire::session::Eligibility;
@@ -26,11 +27,11 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
     };
     let job = |id: &JobId| is_own(state.jobs.get(id).ok_or(Rejection::NoJob(*id))?.by.as_ref());
     match command {
-        Command::AddDocument { .. }
-        | Command::AddText { .. }
-        | Command::SubmitJob { .. }
-        | Command::SubmitJobOf { .. }
-        | Command::OpenSession => Ok(()),
+        Command::AddDocument { .. } | Command::AddText { .. } | Command::OpenSession => Ok(()),
+        Command::SubmitJob { documents, .. } | Command::SubmitJobOf { documents, .. } => {
+            let hidden = documents.iter().find(|id| !secrecy::may_read(&env.machine, from, **id));
+            hidden.map_or(Ok(()), |id| Err(Rejection::NoDocument(*id)))
+        }
         Command::DeleteDocument { id }
         | Command::DeleteDocumentOnly { id }
         | Command::RenameDocument { id, .. } => document(id),

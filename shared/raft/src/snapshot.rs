@@ -84,14 +84,20 @@ impl Raft {
         }
 
         let snapshot_bytes = self.log.snapshot().map_or(0, |(snapshot, _)| snapshot.data.len());
+        // Beyond the size of a large snapshot, that is the shorter way.
+        let mut bytes_max = (snapshot_bytes > QUICK_SNAPSHOT_BYTES).then_some(snapshot_bytes as u64);
+        let has_erased_tail = compacted == self.log.snapshot_index() && self.config.kept_tail_entries > 0;
+        if has_erased_tail {
+            bytes_max = bytes_max.max(Some(self.config.kept_tail_bytes));
+        }
+
         let mut base = compacted;
         if let State::Leader(leadership) = &self.state
-            && snapshot_bytes > QUICK_SNAPSHOT_BYTES
+            && let Some(bytes_max) = bytes_max
             && !self.config.broken(Mutation::CompactionIgnoresFollowers)
         {
             for index in leadership.peers.values().filter_map(|peer| peer.needs_log_after(self.now)) {
-                // Beyond that size, the snapshot is the shorter way.
-                if self.log.compacted_bytes_after(index).is_some_and(|bytes| bytes <= snapshot_bytes as u64) {
+                if self.log.compacted_bytes_after(index).is_some_and(|bytes| bytes <= bytes_max) {
                     base = base.min(index);
                 }
             }

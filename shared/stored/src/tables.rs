@@ -9,13 +9,15 @@ mod fitting;
 mod import;
 mod loading;
 mod rivals;
+mod tidying;
 mod trash;
 mod writing;
 
-pub use changes::{describe_rows, make_current, needs_tidying, tidy};
+pub use changes::{describe_rows, make_current};
 pub use doubts::answer_doubt;
 pub use import::{FromDownload, Import, Imported, NewTable};
 pub use loading::{ColumnCache, Listing};
+pub use tidying::{needs_tidying, tidy};
 pub use trash::{change_trash, trashed_rows};
 
 use crate::cluster::read_joined;

@@ -5,7 +5,7 @@ use base::limits;
 use bytes::Bytes;
 use node::storage::BlockStore;
 use node::wire::peer::Ticket;
-use node::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, Input, TaskOutput};
+use node::{Allowance, BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, Input, TaskOutput};
 use std::collections::{BTreeMap, VecDeque};
 
 /// Bytes per sync. The node blocks for about 10 ms per megabyte, so larger groups would delay heartbeats.
@@ -46,7 +46,7 @@ enum Capacity {
     /// Without a disk, the node tracks block sizes and enforces its own limit.
     Memory { held: BTreeMap<BlockName, u64>, bytes_max: u64 },
     /// Estimated from the browser's last report.
-    Disk { left_bytes: u64 },
+    Disk { free_bytes: u64 },
 }
 
 pub struct Blocks {
@@ -98,8 +98,7 @@ impl Blocks {
     }
 
     pub fn set_quota(&mut self, used_bytes: u64, quota_bytes: u64) {
-        let left_bytes = quota_bytes.saturating_sub(used_bytes).saturating_sub(limits::DISK_SPARE_BYTES);
-        self.capacity = Capacity::Disk { left_bytes };
+        self.capacity = Capacity::Disk { free_bytes: quota_bytes.saturating_sub(used_bytes) };
     }
 
     /// Runs one step: a group of writes with one sync, or a single other operation.
@@ -143,10 +142,12 @@ impl Blocks {
         let mut group_bytes = 0;
         while group_bytes < GROUP_BYTES_MAX {
             let write = match self.waiting.pop_front() {
-                Some(Work::Operation(BlockOp::Put { ticket, name, bytes })) => {
-                    Write { ticket, name, bytes, is_output: false }
+                Some(Work::Operation(BlockOp::Put { ticket, name, bytes, allowance })) => {
+                    Write { ticket, name, bytes, allowance, is_output: false }
                 }
-                Some(Work::Store { ticket, name, bytes }) => Write { ticket, name, bytes, is_output: true },
+                Some(Work::Store { ticket, name, bytes }) => {
+                    Write { ticket, name, bytes, allowance: Allowance::Normal, is_output: true }
+                }
                 Some(other) => {
                     self.waiting.push_front(other);
                     break;
@@ -194,14 +195,19 @@ impl Blocks {
 impl Capacity {
     fn take(&mut self, writes: &[Write]) -> Result<(), BlockError> {
         let lengths = || writes.iter().map(|write| (write.name, write.bytes.len() as u64));
+        // A group that fails is written one by one.
+        let may_overdraw = writes.iter().all(|write| write.allowance == Allowance::Overdraft);
+        let allowance = if may_overdraw { Allowance::Overdraft } else { Allowance::Normal };
         match self {
-            Capacity::Disk { left_bytes } => {
-                let bytes = lengths().map(|(_, bytes)| bytes).sum();
-                *left_bytes = left_bytes.checked_sub(bytes).ok_or(BlockError::Full)?;
+            Capacity::Disk { free_bytes } => {
+                let left = free_bytes.checked_sub(lengths().map(|(_, bytes)| bytes).sum());
+                *free_bytes = left.filter(|left| *left >= allowance.spare_bytes()).ok_or(BlockError::Full)?;
             }
             Capacity::Memory { held, bytes_max } => {
                 let new = lengths().filter(|(name, _)| !held.contains_key(name)).map(|(_, bytes)| bytes);
-                if held.values().sum::<u64>() + new.sum::<u64>() > *bytes_max {
+                if held.values().sum::<u64>() + new.sum::<u64>()
+                    > bytes_max.saturating_add(allowance.extra_bytes())
+                {
                     return Err(BlockError::Full);
                 }
                 held.extend(lengths());
@@ -222,6 +228,7 @@ struct Write {
     ticket: Ticket,
     name: BlockName,
     bytes: Bytes,
+    allowance: Allowance,
     is_output: bool,
 }
 

@@ -13,7 +13,7 @@ use node::api::{ErrorCode, KeyView, Reply};
 use node::state_machine::Version;
 use node::storage::{BlockStore, LogStore};
 use node::wire::peer::Ticket;
-use node::{BlockError, BlockName, BlockOp, BlockOutcome, Input, PersistOp};
+use node::{Allowance, BlockError, BlockName, BlockOp, BlockOutcome, Input, PersistOp};
 use raft::{HardState, StorageOp, Term};
 use redb::StorageBackend as _;
 use simulator::pinned;
@@ -124,7 +124,12 @@ async fn blocks_are_written_in_groups_read_in_order_and_found_again() {
     let mut blocks = Blocks::new(files.open().unwrap().0);
     let (first, second) = (content(b"the first block"), content(b"the second block"));
     for (number, (name, bytes)) in [first.clone(), second.clone()].into_iter().enumerate() {
-        blocks.add(Work::Operation(BlockOp::Put { ticket: Ticket(number as u64), name, bytes }));
+        blocks.add(Work::Operation(BlockOp::Put {
+            ticket: Ticket(number as u64),
+            name,
+            bytes,
+            allowance: Allowance::Normal,
+        }));
     }
     let get = BlockOp::Get { ticket: Ticket(2), name: second.0, offset: 4, bytes_max: 6 };
     blocks.add(Work::Operation(get));
@@ -191,7 +196,12 @@ fn a_task_that_cannot_store_its_receipt_leaves_no_partial() {
 /// Puts blocks together and returns the answers.
 fn put_all(blocks: &mut Blocks, texts: &[&'static [u8]]) -> Vec<Result<BlockOutcome, BlockError>> {
     for (number, (name, bytes)) in texts.iter().map(|text| content(text)).enumerate() {
-        blocks.add(Work::Operation(BlockOp::Put { ticket: Ticket(number as u64), name, bytes }));
+        blocks.add(Work::Operation(BlockOp::Put {
+            ticket: Ticket(number as u64),
+            name,
+            bytes,
+            allowance: Allowance::Normal,
+        }));
     }
     let mut outcomes = Vec::new();
     blocks.turn(&mut outcomes);

@@ -9,7 +9,7 @@ use base::limits;
 use bytes::Bytes;
 use node::storage::{BlockStore, CopyOnWrite, IndexFile, LogStore, StorageError};
 use node::wire::identity::Identity;
-use node::{BlockError, BlockName, BlockOp, BlockOutcome, Input, Persist, Stored};
+use node::{Allowance, BlockError, BlockName, BlockOp, BlockOutcome, Input, Persist, Stored};
 use redb::StorageBackend;
 use redb::backends::{FileBackend, InMemoryBackend};
 use relay::os::{folder_of, free_bytes, random_bytes, replace_file, sync_folder};
@@ -83,8 +83,15 @@ impl IndexFile for IndexPath {
 type Answer = Box<dyn FnOnce(Result<(), BlockError>) + Send>;
 
 enum BlockWrite {
-    Put { name: BlockName, bytes: Bytes, answer: Answer },
+    Put(Put),
     Delete { names: Vec<BlockName> },
+}
+
+struct Put {
+    name: BlockName,
+    bytes: Bytes,
+    allowance: Allowance,
+    answer: Answer,
 }
 
 /// Opens a node's identity and stores, and starts the writer threads. With `in_memory`, the node starts empty under a
@@ -183,9 +190,11 @@ impl Storage {
             move |result| drop(completions.send(Completion::Input(Input::Block { ticket, result })))
         };
         match operation {
-            BlockOp::Put { ticket, name, bytes } => {
+            BlockOp::Put { ticket, name, bytes, allowance } => {
                 let report = reporter(ticket);
-                self.blocks.put(name, bytes, move |result| report(result.map(|()| BlockOutcome::Stored)));
+                let answer =
+                    Box::new(move |result: Result<(), _>| report(result.map(|()| BlockOutcome::Stored)));
+                self.blocks.queue(Put { name, bytes, allowance, answer });
             }
             BlockOp::Get { ticket, name, offset, bytes_max } => {
                 let (blocks, report) = (self.blocks.clone(), reporter(ticket));
@@ -221,9 +230,12 @@ impl BlockAccess {
         bytes: Bytes,
         answer: impl FnOnce(Result<(), BlockError>) + Send + 'static,
     ) {
-        let write = BlockWrite::Put { name, bytes, answer: Box::new(answer) };
-        if let Err(unsent) = self.writes.send(write)
-            && let BlockWrite::Put { answer, .. } = unsent.0
+        self.queue(Put { name, bytes, allowance: Allowance::Normal, answer: Box::new(answer) });
+    }
+
+    fn queue(&self, put: Put) {
+        if let Err(unsent) = self.writes.send(BlockWrite::Put(put))
+            && let BlockWrite::Put(Put { answer, .. }) = unsent.0
         {
             answer(Err(BlockError::Failed("the node is stopping".to_owned())));
         }
@@ -276,9 +288,9 @@ fn write_blocks(file: &BlockFile, queue: &Receiver<BlockWrite>) {
         let (mut group, mut group_bytes, mut deleted) = (Vec::new(), 0, None);
         for write in std::iter::once(first).chain(queue.try_iter()) {
             match write {
-                BlockWrite::Put { name, bytes, answer } => {
-                    group_bytes += bytes.len();
-                    group.push((name, bytes, answer));
+                BlockWrite::Put(put) => {
+                    group_bytes += put.bytes.len();
+                    group.push(put);
                 }
                 BlockWrite::Delete { names } => deleted = Some(names),
             }
@@ -309,19 +321,19 @@ fn erase_until_write(file: &BlockFile, queue: &Receiver<BlockWrite>) -> Option<B
     queue.recv().ok()
 }
 
-fn put_group(file: &BlockFile, group: Vec<(BlockName, Bytes, Answer)>) {
+fn put_group(file: &BlockFile, mut group: Vec<Put>) {
+    let bytes: u64 = group.iter().map(|put| put.bytes.len() as u64).sum();
+    if let Some(free) = group.first().and_then(|_| free_bytes(&file.path)) {
+        let lacks_space = |put: &mut Put| free < bytes.saturating_add(put.allowance.spare_bytes());
+        group.extract_if(.., lacks_space).for_each(|put| (put.answer)(Err(BlockError::Full)));
+    }
     if group.is_empty() {
         return;
     }
-    let bytes: u64 = group.iter().map(|(_, bytes, _)| bytes.len() as u64).sum();
-    let together = match free_bytes(&file.path) {
-        Some(free) if free < bytes.saturating_add(limits::DISK_SPARE_BYTES) => {
-            return group.into_iter().for_each(|(_, _, answer)| answer(Err(BlockError::Full)));
-        }
-        _ => file.with(|store| store.put_all(group.iter().map(|(name, bytes, _)| (*name, bytes.as_ref())))),
-    };
+
+    let together = file.with(|store| store.put_all(group.iter().map(|put| (put.name, put.bytes.as_ref()))));
     let alone = group.len() == 1;
-    for (name, bytes, answer) in group {
+    for Put { name, bytes, answer, .. } in group {
         match &together {
             // Retries one by one, so that a bad block does not fail the others.
             Err(_) if !alone => answer(file.with(|store| store.put(name, &bytes))),

@@ -3,7 +3,7 @@
 use super::ServiceResult;
 use crate::driver::NodeHandle;
 use crate::long_work;
-use node::api::Event;
+use node::api::{ErrorCode, Event};
 use std::time::Duration;
 use stored::tables::{self, Listing};
 use tokio::sync::broadcast::Receiver;
@@ -43,7 +43,11 @@ pub async fn keep_tables_tidy(node: NodeHandle) {
             sleep(if leads { LEADER_DELAY } else { FOLLOWER_DELAY }).await;
             events = events.resubscribe();
             outlook = node.tidy_tables().await.unwrap_or_else(|error| {
-                tracing::debug!(target: LOG, error = error.message, "the tables could not be tidied");
+                if error.code == ErrorCode::StorageFull {
+                    tracing::warn!(target: LOG, "deleted rows cannot be erased until the voters can write");
+                } else {
+                    tracing::debug!(target: LOG, error = error.message, "the tables could not be tidied");
+                }
                 Outlook::Unknown
             });
         }

@@ -103,7 +103,7 @@ fn folder(machine: &Machine, room: &str) -> PathBuf {
 }
 
 /// The files below `place` that have these bytes, each with their first offset.
-fn files_with(place: &Path, part: &str) -> Vec<(PathBuf, usize)> {
+pub fn files_with(place: &Path, part: &str) -> Vec<(PathBuf, usize)> {
     if let Ok(entries) = std::fs::read_dir(place) {
         return entries.flatten().flat_map(|entry| files_with(&entry.path(), part)).collect();
     }

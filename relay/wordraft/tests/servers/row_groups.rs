@@ -1,5 +1,6 @@
 //! Tables in row groups: their rows are texts to every route, and a table counts whole or not at all.
 
+use crate::kept_rooms::files_with;
 use crate::surveys::{essence, forwarded_bytes};
 use base::rng::Rng;
 use reqwest::Method;
@@ -352,4 +353,41 @@ async fn a_table_counts_whole_or_not_at_all_while_members_are_killed() {
         stored = counted;
     }
     assert!(stored > 0);
+}
+
+#[tokio::test]
+async fn a_full_store_erases_rows_in_batches_and_has_space_afterwards() {
+    // The rows that stay take more than the overdraft, so they cannot be written again at once.
+    const STORE_BYTES: usize = 30_000_000;
+    let relay = TestRelay::start_with(1, &["--store-max", &format!("{STORE_BYTES}B")]).await;
+    let room = relay.room();
+    let mut table = "consent,text\n".to_owned();
+    for row in 0..2_400 {
+        let (consent, word) = if row % 8 == 0 { ("no", "zqprivate") } else { ("yes", "kept") };
+        table += &format!("{consent},{word} {row}{}.\n", " ".repeat(10_000));
+    }
+    add(&room, "", &table).await;
+
+    let add_filler = async |number: usize| {
+        let text = format!("{number:>500000}");
+        room.post(&format!("documents?name={number}"), text).await.unwrap().status
+    };
+    let mut fillers = 0;
+    while add_filler(fillers).await == 201 {
+        fillers += 1;
+    }
+    assert_eq!(add_filler(fillers).await, 507);
+
+    assert!(!files_with(relay.data(), "zqprivate").is_empty());
+    wordraft(&["documents", "rm", "consent=no", "--relay", &relay.link()], b"").await.output();
+    until("the erasure", Duration::from_secs(120), async || {
+        let files = files_with(relay.data(), "zqprivate");
+        if files.is_empty() { Ok(()) } else { Err(files) }
+    })
+    .await;
+    until("free space", Duration::from_secs(60), async || {
+        Some(add_filler(fillers).await).filter(|status| *status != 201).map_or(Ok(()), Err)
+    })
+    .await;
+    assert_eq!(get(&room, "words?documents=consent=yes").await["total"], 2 * 2_100);
 }

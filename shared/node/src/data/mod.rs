@@ -10,6 +10,7 @@ mod incomplete;
 mod paging_tests;
 mod results;
 mod scheduler;
+pub(super) mod secrecy;
 mod server;
 pub(super) mod tasks;
 mod uploads;
@@ -348,6 +349,7 @@ impl DataPlane {
                 Change::DocumentsDescribed(_)
                 | Change::UploadRepeated { .. }
                 | Change::ValueDropped
+                | Change::KeyOverwritten
                 | Change::DocumentRenamed(_)
                 | Change::Key(_)
                 | Change::PolicyChanged(_)

@@ -214,7 +214,8 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
             | Change::Key(_)
             | Change::TextErased(_)
             | Change::UploadRepeated { .. }
-            | Change::ValueDropped => continue,
+            | Change::ValueDropped
+            | Change::KeyOverwritten => continue,
         };
         if let Some(at) = at {
             report(at, what, ready);

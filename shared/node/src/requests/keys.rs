@@ -8,8 +8,11 @@ use crate::state_machine::{
     Change, Entry, Key, KeyChange, KeyEvent, KeyHappened, Outcome, Rejection, Version,
 };
 use base::limits;
-use base::time::Time;
+use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+/// A watch can report a key's former value for this long after it was deleted or overwritten.
+const FORMER_VALUE_AGE_MAX: Duration = Duration::from_secs(50);
 
 pub(crate) fn get(context: &Context<'_>, key: &Key, now: Time) -> Result<Reply, RequestError> {
     let entry = context.state.keys.get(key, now).ok_or_else(|| errors::rejected(Rejection::NoKey))?;
@@ -85,6 +88,8 @@ pub(crate) struct Watches {
     bytes: usize,
     /// The history has every change after this one.
     since: Version,
+    /// When values were deleted or overwritten, and the version then. It has one element for each second at most.
+    drops: VecDeque<(Time, Version)>,
     waiting: BTreeMap<RequestId, Watch>,
     by_prefix: BTreeMap<String, BTreeSet<RequestId>>,
 }
@@ -108,6 +113,8 @@ impl Watches {
         prefix: String,
         after: Option<Version>,
     ) {
+        self.forget_former_values(context.now);
+
         let now = context.state.keys.version();
         let watch = Watch { prefix, after: after.unwrap_or(now) };
         if watch.after > now {
@@ -128,6 +135,11 @@ impl Watches {
     }
 
     pub fn applied(&mut self, context: &mut Context<'_>, changes: &[Change]) {
+        self.forget_former_values(context.now);
+        if changes.iter().any(Change::drops_key_value) {
+            self.note_drop(context.now, context.state.keys.version());
+        }
+
         let mut concerned = BTreeSet::new();
         let mut before = None;
         for change in changes {
@@ -155,6 +167,7 @@ impl Watches {
     pub fn restored(&mut self, context: &mut Context<'_>) {
         let version = context.state.keys.version();
         self.history.clear();
+        self.drops.clear();
         self.bytes = 0;
         self.since = version;
         self.by_prefix.clear();
@@ -197,9 +210,30 @@ impl Watches {
         self.bytes += value_bytes(&event);
         self.history.push_back(event);
         while self.history.len() > limits::KEY_EVENTS_KEPT_MAX || self.bytes > limits::KEY_EVENTS_BYTES_MAX {
-            let Some(oldest) = self.history.pop_front() else { return };
-            self.bytes -= value_bytes(&oldest);
-            self.since = oldest.version;
+            self.forget_oldest();
+        }
+    }
+
+    fn forget_oldest(&mut self) {
+        let Some(oldest) = self.history.pop_front() else { return };
+        self.bytes -= value_bytes(&oldest);
+        self.since = oldest.version;
+    }
+
+    fn note_drop(&mut self, now: Time, version: Version) {
+        match self.drops.back_mut() {
+            Some((at, latest)) if now.since(*at) < Duration::from_secs(1) => *latest = version,
+            Some(_) | None => self.drops.push_back((now, version)),
+        }
+    }
+
+    /// The history has no gaps, so all that came before a former value goes with it.
+    fn forget_former_values(&mut self, now: Time) {
+        let is_due = |(at, _): &mut (Time, Version)| now.since(*at) >= FORMER_VALUE_AGE_MAX;
+        while let Some((_, version)) = self.drops.pop_front_if(is_due) {
+            while self.history.front().is_some_and(|event| event.version <= version) {
+                self.forget_oldest();
+            }
         }
     }
 

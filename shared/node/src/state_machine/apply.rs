@@ -3,7 +3,7 @@
 use super::command::{Action, Command, Outcome, Rejection, Stamped};
 use super::fields::check_name;
 use super::jobs::JobKind;
-use super::key::KeyEvent;
+use super::key::{KeyEvent, KeyHappened};
 use super::policies::{MemberPolicy, PolicyRecord};
 use super::records::Indexes;
 use super::sessions::Call;
@@ -67,6 +67,18 @@ pub enum Change {
     },
     /// The value of a field, or the path of a project's file, was changed or cleared.
     ValueDropped,
+    /// The [`Change::Key`] that follows has replaced a value.
+    KeyOverwritten,
+}
+
+impl Change {
+    /// Whether a key's former value is now left only in the log, and in the history of watches.
+    pub(crate) fn drops_key_value(&self) -> bool {
+        match self {
+            Change::Key(event) => matches!(event.happened, KeyHappened::Deleted | KeyHappened::Expired),
+            other => *other == Change::KeyOverwritten,
+        }
+    }
 }
 
 impl StateMachine {

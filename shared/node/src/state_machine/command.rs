@@ -2,7 +2,7 @@
 
 use super::fields::TextFields;
 use super::jobs::JobKind;
-use super::key::{KeyChange, KeyOperation, Version, is_reserved};
+use super::key::{KeyChange, Version};
 use super::policies::MemberPolicy;
 use super::sessions::{Call, SessionId};
 use super::state::{Author, JobOptions, JobResult, MemberRecord, Origin, Retention};
@@ -278,14 +278,13 @@ impl Command {
         }
     }
 
-    /// Whether it may delete a user's words: a text, a result, a name, a field's value or a saved answer.
+    /// Whether it may delete a user's words: a text, a result, a name, a field's value or a key's.
     pub(crate) fn deletes(&self) -> bool {
         match self {
             Command::For { command, .. } => command.deletes(),
-            Command::ChangeKey { change, .. } => {
-                change.operation == KeyOperation::Delete && is_reserved(&change.key)
-            }
-            Command::DeleteDocument { .. }
+            Command::ChangeKey { .. }
+            | Command::ExpireKeys
+            | Command::DeleteDocument { .. }
             | Command::DeleteDocumentOnly { .. }
             | Command::DeleteTexts { .. }
             | Command::Expire
@@ -310,7 +309,6 @@ impl Command {
             | Command::SetMember { .. }
             | Command::ForgetMember { .. }
             | Command::Quarantine { .. }
-            | Command::ExpireKeys
             | Command::RaiseLevel { .. }
             | Command::SetProgram { .. } => false,
         }

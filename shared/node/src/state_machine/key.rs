@@ -94,11 +94,6 @@ pub enum KeyHappened {
     Expired,
 }
 
-/// Whether the page keeps something of a user under this key, such as a saved answer.
-pub(crate) fn is_reserved(key: &Key) -> bool {
-    key.as_str().starts_with("wordraft/")
-}
-
 impl KeyOperation {
     /// Returns the payload, if any.
     pub fn value(&self) -> Option<&Bytes> {

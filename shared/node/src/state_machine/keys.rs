@@ -174,6 +174,7 @@ impl Keys {
             if replaced.expires_at != expires_at {
                 self.forget_end(&key, &replaced);
             }
+            changes.push(Change::KeyOverwritten);
         }
         let happened = KeyHappened::Put { value, expires_at };
         changes.push(Change::Key(KeyEvent { key, version, happened, by }));

@@ -32,7 +32,6 @@ pub use command::{Action, Command, Outcome, Rejection, Stamped};
 pub(crate) use fields::check_name;
 pub use fields::{FIELD_NAME_BYTES_MAX, FIELD_VALUE_BYTES_MAX, FIELDS_MAX, Fields, TextFields, check_fields};
 pub use jobs::JobKind;
-pub(crate) use key::is_reserved;
 pub use key::{
     CacheOperation, Condition, Entry, Key, KeyChange, KeyError, KeyEvent, KeyHappened, KeyOperation, Until,
     Version,

@@ -164,7 +164,7 @@ impl Cluster {
             BlockOp::Put { ticket, .. } if disk.is_read_only => {
                 (ticket, Err(BlockError::Failed("read-only".to_owned())))
             }
-            BlockOp::Put { ticket, name, bytes } => (
+            BlockOp::Put { ticket, name, bytes, .. } => (
                 ticket,
                 disk.write(name, bytes).map(|()| BlockOutcome::Stored).map_err(|_| BlockError::Damaged),
             ),

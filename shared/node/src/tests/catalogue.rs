@@ -50,7 +50,7 @@ fn begin(
     Ok(upload)
 }
 
-fn store(
+pub(super) fn store(
     cluster: &mut Cluster,
     at: NodeId,
     name: &str,
@@ -64,7 +64,7 @@ fn store(
     }
 }
 
-fn edit(cluster: &mut Cluster, at: NodeId, edit: Edit) -> Result<Reply, RequestError> {
+pub(super) fn edit(cluster: &mut Cluster, at: NodeId, edit: Edit) -> Result<Reply, RequestError> {
     cluster.ask(at, Request::Edit { edit: Box::new(edit), rights: Rights::All })
 }
 

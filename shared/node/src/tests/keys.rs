@@ -392,3 +392,30 @@ fn values_that_wait_are_bounded() {
     let too_large = cluster.request(nodes[2], large);
     assert_eq!(cluster.reply(too_large).unwrap().unwrap_err().code, ErrorCode::TooLarge);
 }
+
+#[test]
+fn former_values_leave_every_disk_and_every_watch_within_a_minute() {
+    use super::catalogue::{MINUTE, is_on_disk};
+
+    let (mut cluster, nodes) = Cluster::of_servers(1204, 3);
+    let with_ttl = KeyOperation::Put { value: "zq-expired".into(), ttl: Some(Duration::from_secs(1)) };
+    let expiring = KeyChange { key: key("c"), condition: Condition::Any, operation: with_ttl };
+    let days = [
+        ("zq-deleted", vec![put("a", "zq-deleted", Condition::Any), delete("a")]),
+        ("zq-former", vec![put("b", "zq-former", Condition::Any), put("b", "new", Condition::Any)]),
+        ("zq-expired", vec![Request::ChangeKey { change: expiring }]),
+    ];
+    for (value, requests) in days {
+        let after = Some(cluster.node(nodes[0]).state().keys.version());
+        let replay = || Request::WatchKeys { prefix: String::new(), after };
+        for request in requests {
+            cluster.ask(nodes[0], request).unwrap();
+        }
+        assert!(is_on_disk(&mut cluster, nodes[0], value));
+        assert!(matches!(cluster.ask(nodes[0], replay()), Ok(Reply::KeyEvents { .. })));
+
+        cluster.run_for(MINUTE);
+        assert!(nodes.iter().all(|node| !is_on_disk(&mut cluster, *node, value)), "{value}");
+        assert!(matches!(cluster.ask(nodes[0], replay()), Ok(Reply::KeyEventsMissed { .. })), "{value}");
+    }
+}

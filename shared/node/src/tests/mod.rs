@@ -33,6 +33,7 @@ mod requests;
 mod results;
 mod safety;
 mod second_disk;
+mod secrecy;
 mod standstill;
 mod stories;
 mod storm;

@@ -153,6 +153,12 @@ pub enum BlockMessage {
     Evict {
         blocks: Vec<BlockName>,
     },
+    /// Like `Put`, for a block that replaces one with deleted rows. A full store takes it from a manager. Since level 8.
+    Replace {
+        ticket: Ticket,
+        hash: Hash,
+        manifest: Manifest,
+    },
 }
 
 /// A text with parts that no connected member has.

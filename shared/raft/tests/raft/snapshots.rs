@@ -295,3 +295,19 @@ fn erasing_the_log_keeps_no_tail_and_needs_a_snapshot_only_for_new_entries() {
     cluster.restart(behind);
     cluster.run_until("it caught up", |cluster| cluster.applied(behind).len() == 31);
 }
+
+#[test]
+fn a_follower_that_lags_during_an_erasure_gets_the_entries() {
+    let mut cluster = Cluster::with_config(3, Config::default());
+    let leader = cluster.elect();
+    let behind = cluster.followers()[0];
+    cluster.commit("first");
+    cluster.crash(behind);
+    cluster.commit("second");
+    cluster.with(leader, |raft, _| raft.erase_log());
+    cluster.compact(leader);
+
+    cluster.restart(behind);
+    cluster.run_until("it caught up", |cluster| cluster.applied(behind).len() == 2);
+    assert_eq!(cluster.status(behind).first.get(), 1);
+}

@@ -2,13 +2,13 @@
 
 use super::import::{have_same_columns, versions_of};
 use super::writing::{ATTEMPTS_MAX, Draft, Writer};
-use super::{ColumnCache, Listing, Tables};
-use crate::{Catalogue, Cluster, ServiceResult, migrate, request_error};
+use super::{ColumnCache, Tables};
+use crate::{Catalogue, Cluster, ServiceResult, request_error};
 use api::OtherVersions;
 use base::ids::DocumentId;
 use base::paths::are_alike;
-use catalogue::{Fields, Rights};
-use node::api::{ErrorCode, ListedTable, RequestError, TableListing};
+use catalogue::Rights;
+use node::api::{ErrorCode, RequestError};
 use node::state_machine::{FIELDS_MAX, Retention, TextFields};
 use questions::fields::is_same_field;
 use questions::row_groups::Standing;
@@ -20,6 +20,8 @@ use std::collections::BTreeSet;
 pub(super) enum Effect {
     Keeps,
     Changes,
+    /// It keeps them, and only takes out what was deleted.
+    Erases,
 }
 
 /// Commits what `change` makes of a table, and returns its result. `None` if there is no such table.
@@ -51,22 +53,14 @@ pub(super) async fn change_table<C: Cluster, T>(
             return Ok(result);
         }
 
-        let writer = match &mut writer {
-            Some(writer) => writer,
-            None => writer.insert(Writer::open(cluster, &table.name, Retention::Keep, rights, None).await?),
+        let writer = match (&mut writer, effect) {
+            (Some(writer), _) => writer,
+            (None, Effect::Erases) => writer.insert(Writer::open_erasure(cluster, &table.name).await?),
+            (None, Effect::Keeps | Effect::Changes) => {
+                writer.insert(Writer::open(cluster, &table.name, Retention::Keep, rights, None).await?)
+            }
         };
-        let draft = Draft {
-            earlier: Some(earlier),
-            table,
-            appended: &[],
-            record: earlier.listed.stored.record.clone(),
-            home: None,
-            fields: Fields::new(),
-            origin: None,
-            former_rows: Vec::new(),
-            has_other_rows: effect != Effect::Keeps,
-            has_lost_rows: false,
-        };
+        let draft = Draft { has_other_rows: effect == Effect::Changes, ..Draft::changed(earlier, table) };
         if writer.commit(tables, draft).await?.is_some() {
             return Ok(result);
         }
@@ -74,47 +68,8 @@ pub(super) async fn change_table<C: Cluster, T>(
     Err(contended())
 }
 
-fn contended() -> RequestError {
+pub(super) fn contended() -> RequestError {
     request_error(ErrorCode::Conflict, "others keep changing the table", "try again")
-}
-
-fn is_untidy(listing: &TableListing, table: &ListedTable) -> bool {
-    let has_old_trash =
-        table.stored.record.trashed_since.is_some_and(|since| since + listing.trash_period <= listing.now);
-    has_old_trash || table.has_edits()
-}
-
-/// Whether any blocks have deleted rows, outdated fields, or rows whose time in the trash is over. An earlier release may also have
-/// left tables to compare.
-pub fn needs_tidying(listing: &TableListing) -> bool {
-    !listing.uncompared.is_empty() || listing.tables.iter().any(|table| is_untidy(listing, table))
-}
-
-/// Writes those blocks again.
-pub async fn tidy<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult<()> {
-    let listing = Listing::read(cluster).await?.tables;
-    let untidy: Vec<DocumentId> =
-        listing.tables.iter().filter(|table| is_untidy(&listing, table)).map(|table| table.id).collect();
-
-    let mut outcome = Ok(());
-    if !listing.uncompared.is_empty() {
-        outcome = migrate::record_comparisons(cluster, cache).await;
-    }
-    for id in untidy {
-        let expire = |tables: &Tables, table: &mut Table| {
-            let is_over = |how: &Retired| matches!(how, Retired::Trashed { since, .. } if *since + tables.trash_period <= tables.now);
-            for (row, _) in table.retired().filter(|(_, how)| is_over(how)).collect::<Vec<_>>() {
-                table.retire(row, Some(Retired::Deleted));
-            }
-            Ok(())
-        };
-        // One table that cannot be written must not hold up the others.
-        outcome = change_table(cluster, cache, (id, Rights::All, Effect::Keeps), expire)
-            .await
-            .map(drop)
-            .and(outcome);
-    }
-    outcome
 }
 
 /// Sets fields of many rows of a table, in its blocks. The table's own id stands for all its rows.

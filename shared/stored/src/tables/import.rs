@@ -134,11 +134,14 @@ impl NewTable {
 
     /// Whether it could be another export of any table, whatever its name. Its own file's table or *Keep both* settles that.
     fn needs_all_rows(&self, tables: &Tables) -> bool {
-        let Placement::File { file, .. } = self.placement else { return false };
-        let is_own = |table: &StoredTable| {
-            file.is_some() && table.listed.place.file() == file && table.text.name == self.name
+        let is_own = |table: &StoredTable| match self.placement {
+            Placement::File { file, .. } => {
+                file.is_some() && table.listed.place.file() == file && table.text.name == self.name
+            }
+            _ => Some(&table.listed.place) == self.place().as_ref(),
         };
-        !self.keeps_both() && !tables.stored.iter().any(is_own)
+        let is_compared = matches!(self.placement, Placement::File { .. } | Placement::Project { .. });
+        is_compared && !self.keeps_both() && !tables.stored.iter().any(is_own)
     }
 
     fn keeps_both(&self) -> bool {
@@ -393,11 +396,7 @@ impl<C: Cluster> Import<C> {
             return Err(changed_meanwhile());
         }
 
-        let counted = |table: &Table| {
-            table.groups.iter().map(|it| it.columns.len() - it.columns.retired.len()).sum::<usize>()
-        };
-        let before = counted(&old);
-
+        let before = counted_rows(&old);
         let leaving =
             if self.new.place().is_some() { Leaving::ToTrash(tables.now) } else { Leaving::AsVersions };
         let groups = columns.iter().map(|columns| (GroupRecord::default(), columns.clone())).collect();
@@ -424,7 +423,7 @@ impl<C: Cluster> Import<C> {
         let is_unchanged = columns.is_empty()
             && tally.replaced.is_empty()
             && tally.trashed == 0
-            && counted(&table) == before;
+            && counted_rows(&table) == before;
         let listed = rows.iter().filter(|_| rows.len() <= limits::DOCUMENTS_MAX);
         let imported = Imported {
             table: table.id,
@@ -452,11 +451,16 @@ impl<C: Cluster> Import<C> {
             fields: self.new.fields.clone(),
             origin: Some(origin),
             former_rows: Vec::new(),
+            is_batch: false,
             has_other_rows: !is_unchanged,
             has_lost_rows: tally.trashed > 0,
         };
         Ok((draft, imported, tally))
     }
+}
+
+fn counted_rows(table: &Table) -> usize {
+    table.groups.iter().map(|group| group.columns.len() - group.columns.retired.len()).sum()
 }
 
 pub(super) fn notes_on(tally: &Tally) -> impl Iterator<Item = String> {

@@ -12,7 +12,7 @@ use node::identities::Identities;
 use node::state_machine::{BlockRef, Document};
 use parking_lot::Mutex;
 use questions::row_groups::{RowList, SourceTable};
-use rows::{Columns, Group, Table};
+use rows::{Columns, Group, RowEdit, Table};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -90,7 +90,8 @@ impl Listing {
                         table_of(&stored.listed, columns.iter().map(|(_, columns)| columns.clone()));
                     table.name.clone_from(&stored.text.name);
                     table.fields = own;
-                    stored.has_revived_rows = fold_edits(&mut table, &stored.listed);
+                    stored.has_revived_rows =
+                        fold_edits(&mut table, &stored.listed.place, &stored.listed.all_edits());
 
                     let text_columns = stored.listed.stored.record.text_columns.clone();
                     let source =
@@ -203,13 +204,22 @@ fn table_of(listed: &ListedTable, columns: impl Iterator<Item = Arc<Columns>>) -
     }
 }
 
-/// Applies the changes that a table's blocks lack. Returns whether an earlier version counts again.
-fn fold_edits(table: &mut Table, listed: &ListedTable) -> bool {
-    let edits = listed.all_edits();
-    if matches!(listed.place, Place::Project { .. }) {
-        table.withdraw(&edits);
+/// Applies changes that a table's blocks lack. Returns whether an earlier version counts again.
+pub(super) fn fold_edits(table: &mut Table, place: &Place, edits: &[(DocumentId, RowEdit)]) -> bool {
+    if matches!(place, Place::Project { .. }) {
+        table.withdraw(edits);
     }
-    table.fold(&edits)
+    table.fold(edits)
+}
+
+/// Reads a table as its blocks have it.
+pub(super) async fn read_unedited<C: Cluster>(
+    cluster: &C,
+    listed: &ListedTable,
+    cache: &ColumnCache,
+) -> ServiceResult<Table> {
+    let columns = read_columns(cluster, listed, cache).await?;
+    Ok(table_of(listed, columns.into_iter().map(|(_, columns)| columns)))
 }
 
 fn is_lost(error: &RequestError) -> bool {
@@ -221,11 +231,10 @@ pub(super) async fn read_trashed<C: Cluster>(
     cluster: &C,
     listed: &ListedTable,
 ) -> ServiceResult<Option<Table>> {
-    let columns = match read_columns(cluster, listed, &ColumnCache::default()).await {
+    let mut table = match read_unedited(cluster, listed, &ColumnCache::default()).await {
         Err(error) if is_lost(&error) => return Ok(None),
-        columns => columns?,
+        table => table?,
     };
-    let mut table = table_of(listed, columns.into_iter().map(|(_, columns)| columns));
-    fold_edits(&mut table, listed);
+    fold_edits(&mut table, &listed.place, &listed.all_edits());
     Ok(Some(table))
 }

@@ -29,6 +29,7 @@ pub(super) struct Writer<C: Cluster> {
     /// The id that the version's list of blocks gets.
     pub manifest: DocumentId,
     rights: Rights,
+    is_erasure: bool,
 }
 
 /// The next version of a table.
@@ -48,6 +49,27 @@ pub(super) struct Draft<'a> {
     pub former_rows: Vec<DocumentId>,
     pub has_other_rows: bool,
     pub has_lost_rows: bool,
+    /// It has only some of the edits, so the state keeps them all.
+    pub is_batch: bool,
+}
+
+impl<'a> Draft<'a> {
+    /// A version that needs no file.
+    pub fn changed(earlier: &'a StoredTable, table: Table) -> Draft<'a> {
+        Draft {
+            earlier: Some(earlier),
+            table,
+            appended: &[],
+            record: earlier.listed.stored.record.clone(),
+            home: None,
+            fields: Fields::new(),
+            origin: None,
+            former_rows: Vec::new(),
+            has_other_rows: false,
+            has_lost_rows: false,
+            is_batch: false,
+        }
+    }
 }
 
 /// A group with its blocks, as indexes into those of the earlier version and the upload.
@@ -82,7 +104,7 @@ impl<C: Cluster> Writer<C> {
     ) -> ServiceResult<Self> {
         let manifest = cluster.new_id();
         let session = Session::open(cluster.clone(), name.to_owned(), retention, Some(manifest)).await?;
-        let writer = Writer { cluster: cluster.clone(), session, manifest, rights };
+        let writer = Writer { cluster: cluster.clone(), session, manifest, rights, is_erasure: false };
 
         // If the voters run out of space, it matters whose upload this is.
         if retention == Retention::Keep {
@@ -90,6 +112,15 @@ impl<C: Cluster> Writer<C> {
             details.bytes = bytes;
             writer.session.describe(details, rights).await?;
         }
+        Ok(writer)
+    }
+
+    /// Opens a writer for versions that only take out what was deleted. It finds space in a full store.
+    pub async fn open_erasure(cluster: &C, name: &str) -> ServiceResult<Self> {
+        let mut writer = Writer::open(cluster, name, Retention::Keep, Rights::All, None).await?;
+        writer.is_erasure = true;
+        let details = Upload { is_erasure: true, ..Upload::new(Placement::Nowhere, Fields::new()) };
+        writer.session.describe(details, Rights::All).await?;
         Ok(writer)
     }
 
@@ -123,7 +154,12 @@ impl<C: Cluster> Writer<C> {
         let copied_rows = std::mem::take(&mut draft.table.copies);
         let former_rows = std::mem::take(&mut draft.former_rows);
         let placement = Placement::Table(Box::new(version_of(tables, draft, &groups)?));
-        let details = Upload { copied_rows, former_rows, ..Upload::new(placement, fields) };
+        let details = Upload {
+            copied_rows,
+            former_rows,
+            is_erasure: self.is_erasure,
+            ..Upload::new(placement, fields)
+        };
         self.session.drain().await?;
         self.session.describe(details.clone(), self.rights).await?;
 
@@ -295,7 +331,7 @@ fn version_of(tables: &Tables, draft: Draft<'_>, groups: &[Placed]) -> ServiceRe
         rows: 0,
         bytes: 0,
         trashed_since: None,
-        ..draft.record
+        ..draft.record.clone()
     };
     let mut blocks = Vec::new();
     let mut all_rows = 0;
@@ -321,13 +357,17 @@ fn version_of(tables: &Tables, draft: Draft<'_>, groups: &[Placed]) -> ServiceRe
     if blocks.len() > limits::DOCUMENT_CHUNKS_MAX || all_rows > 2 * limits::TABLE_ROWS_MAX {
         return Err(too_large());
     }
+    // Readers subtract the deleted rows that the state lists, and those include a batch's.
+    if draft.is_batch {
+        record.rows = draft.record.rows;
+    }
 
     Ok(TableVersion {
         table: draft.table.id,
         earlier: draft.earlier.map(|earlier| earlier.listed.stored.manifest),
         record,
         blocks,
-        folded: tables.last_edit,
+        folded: if draft.is_batch { 0 } else { tables.last_edit },
         home: draft.home,
         has_other_rows: draft.has_other_rows || draft.earlier.is_some_and(|earlier| earlier.has_revived_rows),
         has_lost_rows: draft.has_lost_rows,

@@ -5,7 +5,7 @@
 use super::scrub::Position;
 use super::{BlockResult, Blocks};
 use crate::context::Context;
-use crate::contract::{BlockName, BlockOp, BlockOutcome, Ticket};
+use crate::contract::{Allowance, BlockName, BlockOp, BlockOutcome, Ticket};
 use base::codec;
 use base::ids::Hash;
 use base::time::{Duration, Time};
@@ -123,7 +123,8 @@ impl Bookmark {
         let content =
             Content { scrub, cache_clean_to: blocks.gc.cache_clean_to(context.applied), unused: None };
         let ticket = context.tickets.next();
-        context.block(BlockOp::Put { ticket, name: NAME, bytes: codec::encode(VERSION, &content).into() });
+        let bytes = codec::encode(VERSION, &content).into();
+        context.block(BlockOp::Put { ticket, name: NAME, bytes, allowance: Allowance::Normal });
         self.is_stored = true;
         self.saved_at = context.now;
         self.scrubbed = blocks.scrub.blocks;

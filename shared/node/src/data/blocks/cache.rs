@@ -4,7 +4,7 @@ use super::operations::Purpose;
 use super::{Blocks, gc};
 use crate::compute::server::word_tables::{TableUse, shelf_number};
 use crate::context::Context;
-use crate::contract::BlockName;
+use crate::contract::{Allowance, BlockName};
 use crate::state_machine::BlockRef;
 use crate::wire::peer::Manifest;
 use base::ids::{Hash, NodeId};
@@ -33,7 +33,8 @@ impl Blocks {
     ) {
         let name = BlockName::of_ref(&block);
         if !self.inventory.contains(name) && self.has_space_for_working_copies(context) {
-            let purpose = Purpose::Take { from: context.me, ticket: context.tickets.next(), manifest };
+            let ticket = context.tickets.next();
+            let purpose = Purpose::Take { from: context.me, ticket, manifest, allowance: Allowance::Normal };
             self.put(context, name, bytes, purpose);
         }
     }

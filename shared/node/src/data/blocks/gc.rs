@@ -30,6 +30,9 @@ const CATCH_UP: Duration = Duration::from_secs(60);
 /// Batches consecutive deletions into one sweep.
 const SWEEP_DELAY: Duration = Duration::from_secs(2);
 
+/// A count fetches many blocks, which share one sweep in this time.
+const FETCH_SWEEP_DELAY: Duration = Duration::from_secs(20);
+
 /// The store does not answer deletions, but carries them out within this time.
 const DELETION_TIME: Duration = Duration::from_secs(1);
 
@@ -105,6 +108,12 @@ impl GarbageCollector {
         let soon = now + SWEEP_DELAY;
         self.due = Some(self.due.map_or(soon, |due| due.min(soon)));
         self.is_requested = true;
+    }
+
+    /// Schedules a sweep for a block that was fetched without a claim. Its text may have been deleted while it was on its way.
+    pub fn after_fetch(&mut self, now: Time) {
+        let later = now + FETCH_SWEEP_DELAY;
+        self.due = Some(self.due.map_or(later, |due| due.min(later)));
     }
 
     /// Schedules an immediate sweep because space is needed.

@@ -70,6 +70,10 @@ impl Inventory {
         self.blocks.contains_key(&name)
     }
 
+    pub fn get(&self, name: BlockName) -> Option<&Held> {
+        self.blocks.get(&name)
+    }
+
     /// The first block after this one, or the first of all.
     pub fn after(&self, name: Option<BlockName>) -> Option<BlockName> {
         self.all_after(name).next().map(|(name, _)| name)

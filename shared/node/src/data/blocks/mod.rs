@@ -11,7 +11,7 @@ pub(crate) mod eviction;
 mod fetching;
 mod gc;
 pub(crate) mod holdings;
-mod inventory;
+pub(crate) mod inventory;
 pub(crate) mod leftovers;
 mod operations;
 pub(crate) mod placement;
@@ -27,11 +27,12 @@ mod watch;
 
 pub(crate) use fetching::User;
 
+use super::secrecy::Secrecy;
 use super::uploads::ChunkId;
 use crate::Chores;
 use crate::api::{ErrorCode, Reply, RequestError};
 use crate::context::Context;
-use crate::contract::{BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
+use crate::contract::{Allowance, BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
 use crate::state_machine::{BlockRef, Change, JobState};
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, StoreStatus};
 use base::ids::{Hash, JobId, NodeId};
@@ -49,7 +50,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use watch::DiskWatch;
 
 /// A chunk that arrives later than this after its text was deleted may belong to a new upload under the same id.
-const LATE_COPY_AGE_MAX: Duration = Duration::from_secs(120);
+const LATE_COPY_AGE_MAX: Duration = Duration::from_secs(limits::REMOVED_DOCUMENT_AGE_MAX.as_secs() / 2);
 
 #[derive(Debug, Default)]
 pub(crate) struct Blocks {
@@ -68,6 +69,7 @@ pub(crate) struct Blocks {
     scrub: Scrub,
     capacity: Capacity,
     damage: Damage,
+    secrecy: Secrecy,
     events: VecDeque<BlockEvent>,
     /// See [`Request::SetMetered`](crate::api::Request::SetMetered).
     pub is_metered: bool,
@@ -126,6 +128,7 @@ impl Blocks {
         bytes: Bytes,
         manifest: Manifest,
         chunk: ChunkId,
+        allowance: Allowance,
     ) {
         let name = BlockName::of_ref(&block);
         if self.inventory.contains(name) {
@@ -133,7 +136,7 @@ impl Blocks {
             self.events.push_back(BlockEvent::Uploaded { chunk, result: Ok(()) });
             return;
         }
-        self.put(context, name, bytes, Purpose::Upload { chunk, manifest });
+        self.put(context, name, bytes, Purpose::Upload { chunk, manifest, allowance });
     }
 
     /// Stores an input that came with its task. The worker hears of it as of a fetched one.
@@ -147,7 +150,10 @@ impl Blocks {
         let has_come = match manifest {
             Manifest::Document(id) => {
                 context.machine.stored_text(id).is_some()
-                    || state.removed.get(&id).is_some_and(|at| context.now.since(*at) < LATE_COPY_AGE_MAX)
+                    || state
+                        .removed
+                        .get(&id)
+                        .is_some_and(|at| context.cluster_time().since(*at) < LATE_COPY_AGE_MAX)
             }
             Manifest::Table(id) | Manifest::Partials(id) => {
                 state.jobs.get(&id).is_some_and(|job| job.state != JobState::Running)
@@ -217,8 +223,11 @@ impl Blocks {
         if self.inventory.contains(name) && !context.stalled.contains(&context.me) {
             self.inventory.touch(name, context.now);
             self.get(context, name, 0, limits::BLOCK_BYTES_MAX as u32, Purpose::Read { request });
-        } else {
+        } else if self.secrecy.allows(context, context.me, name, None) {
             self.read_elsewhere(context, request, block.hash);
+        } else {
+            // Each holder would refuse it, and asking them all takes seconds.
+            context.reply(request, Err(no_block()));
         }
     }
 
@@ -334,6 +343,7 @@ impl Blocks {
                 Change::ResultDeleted(_) => self.gc.at_once(context.now),
                 Change::DocumentsDescribed(_)
                 | Change::ValueDropped
+                | Change::KeyOverwritten
                 | Change::DocumentRenamed(_)
                 | Change::JobSubmitted(_)
                 | Change::LevelRaised(_)

@@ -3,7 +3,7 @@
 use super::{BlockEvent, BlockResult, Blocks, gc, no_block, serving};
 use crate::api::Reply;
 use crate::context::Context;
-use crate::contract::{BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
+use crate::contract::{Allowance, BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
 use crate::data::uploads::ChunkId;
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest};
 use base::ids::NodeId;
@@ -21,13 +21,23 @@ pub(super) struct Operation {
 #[derive(Debug)]
 pub(super) enum Purpose {
     Give { to: NodeId, ticket: Ticket },
-    Take { from: NodeId, ticket: Ticket, manifest: Manifest },
+    Take { from: NodeId, ticket: Ticket, manifest: Manifest, allowance: Allowance },
     Keep,
     Input,
-    Upload { chunk: ChunkId, manifest: Manifest },
+    Upload { chunk: ChunkId, manifest: Manifest, allowance: Allowance },
     Read { request: RequestId },
     Scrub,
     Probe,
+}
+
+impl Purpose {
+    fn allowance(&self) -> Allowance {
+        if let Purpose::Take { allowance, .. } | Purpose::Upload { allowance, .. } = self {
+            *allowance
+        } else {
+            Allowance::Normal
+        }
+    }
 }
 
 impl Operation {
@@ -43,7 +53,8 @@ impl Operation {
 impl Blocks {
     pub(super) fn put(&mut self, context: &mut Context<'_>, name: BlockName, bytes: Bytes, purpose: Purpose) {
         let length = bytes.len() as u64;
-        if !self.has_space(context, name, length) {
+        let allowance = purpose.allowance();
+        if !self.has_space(context, name, length, allowance) {
             // An uploader erases texts for a store that is full.
             let error = match purpose {
                 Purpose::Take { .. } | Purpose::Upload { .. } if self.capacity.has_failed() => {
@@ -55,15 +66,25 @@ impl Blocks {
         }
         self.capacity.begin_write(length);
         let ticket = self.start(context, name, length, purpose);
-        context.block(BlockOp::Put { ticket, name, bytes });
+        context.block(BlockOp::Put { ticket, name, bytes, allowance });
     }
 
     /// Partials are exempt from the quota: running jobs need them, and they are evicted later.
-    fn has_space(&mut self, context: &mut Context<'_>, name: BlockName, bytes: u64) -> bool {
+    fn has_space(
+        &mut self,
+        context: &mut Context<'_>,
+        name: BlockName,
+        bytes: u64,
+        allowance: Allowance,
+    ) -> bool {
         self.trim_partials(context, bytes);
         let is_bounded = matches!(name, BlockName::Content(_));
-        let fits = !is_bounded || self.capacity.shortfall(self.inventory.content_bytes(), bytes) == 0;
-        fits && !self.capacity.is_closed()
+        let shortfall = self.capacity.shortfall(self.inventory.content_bytes(), bytes);
+        let is_closed = match allowance {
+            Allowance::Normal => self.capacity.is_closed(),
+            Allowance::Overdraft => self.capacity.has_failed(),
+        };
+        !is_closed && (!is_bounded || shortfall <= allowance.extra_bytes())
     }
 
     /// Evicts unused partials until `more_bytes` fit within the quota.
@@ -156,8 +177,12 @@ impl Blocks {
             Ok(BlockOutcome::Data { .. }) => Ok(()),
             Err(error) => Err(refusal(error)),
         };
+        if matches!((&purpose, name), (Purpose::Keep | Purpose::Input, BlockName::Content(_))) {
+            self.gc.after_fetch(context.now);
+        }
+
         match purpose {
-            Purpose::Take { from, ticket, manifest } => match stored {
+            Purpose::Take { from, ticket, manifest, .. } => match stored {
                 Ok(()) => {
                     self.claim(context, name, manifest);
                     serving::send(context, from, BlockMessage::Stored { ticket });
@@ -169,7 +194,7 @@ impl Blocks {
                 self.follow(context, step.map(|step| (name, step)));
             }
             Purpose::Input => self.events.push_back(BlockEvent::Fetched { name, result: stored }),
-            Purpose::Upload { chunk, manifest } => {
+            Purpose::Upload { chunk, manifest, .. } => {
                 self.claim(context, name, manifest);
                 self.events.push_back(BlockEvent::Uploaded { chunk, result: stored });
             }

@@ -3,6 +3,7 @@
 
 use crate::config::Mutation;
 use crate::context::Context;
+use crate::data::secrecy;
 use crate::wire::session::{Eligibility, Profile};
 use base::collections::set_of;
 use base::ids::{Hash, Kind, NodeId};
@@ -82,9 +83,10 @@ impl Place {
 }
 
 /// The members whose copies count, and the number needed. A copy in memory counts only on a voter (in which case no
-/// voter has a disk), or if no member has a disk.
+/// voter has a disk), or if no member has a disk. Any block may be private, so contributors keep none.
 pub(crate) fn keepers(context: &Context<'_>) -> (Vec<Place>, Copies) {
     let mut places = places(context);
+    places.retain(|place| secrecy::is_entrusted(context, place.node));
     if places.iter().any(|place| place.durable) && !context.config.broken(Mutation::MemoryKeeps) {
         places.retain(|place| place.durable || place.is_voter());
     }

@@ -3,7 +3,7 @@
 use super::operations::Purpose;
 use super::{BlockResult, Blocks, User};
 use crate::context::Context;
-use crate::contract::{BlockName, BlockOutcome, Ticket};
+use crate::contract::{Allowance, BlockName, BlockOutcome, Ticket};
 use crate::wire::peer::{BlockMessage, BlockRefusal, PeerMessage};
 use crate::wire::session::Class;
 use base::ids::NodeId;
@@ -11,11 +11,14 @@ use base::limits;
 use bytes::Bytes;
 
 impl Blocks {
-    /// Handles `Put`, `Copy`, `Offer`, `Evict`, `Get` and responses to this node's `Get`s. The data plane routes all other messages.
+    /// Handles `Put`, `Replace`, `Copy`, `Offer`, `Evict`, `Get` and responses to this node's `Get`s. The data plane routes all other messages.
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: BlockMessage, bulk: Bytes) {
         match message {
-            BlockMessage::Put { ticket, hash, manifest } => {
+            BlockMessage::Put { ticket, hash, manifest }
+            | BlockMessage::Replace { ticket, hash, manifest } => {
                 let name = BlockName::Content(hash);
+                let may_overdraw = matches!(message, BlockMessage::Replace { .. }) && context.manages(from);
+                let allowance = if may_overdraw { Allowance::Overdraft } else { Allowance::Normal };
                 if self.inventory.contains(name) {
                     self.claim(context, name, manifest);
                     send(context, from, BlockMessage::Stored { ticket });
@@ -24,7 +27,7 @@ impl Blocks {
                 } else if self.is_busy(bulk.len() as u64) {
                     refuse(context, from, ticket, BlockRefusal::Busy);
                 } else {
-                    self.put(context, name, bulk, Purpose::Take { from, ticket, manifest });
+                    self.put(context, name, bulk, Purpose::Take { from, ticket, manifest, allowance });
                 }
             }
             BlockMessage::Evict { blocks } => self.evict(context, from, blocks),
@@ -45,7 +48,8 @@ impl Blocks {
             }
             BlockMessage::Get { ticket, name, offset, bytes_max } => {
                 let bytes_max = bytes_max.min(limits::FETCH_BYTES as u32);
-                if !self.inventory.contains(name) || matches!(name, BlockName::Receipt(_)) {
+                let held = self.inventory.get(name).filter(|_| !matches!(name, BlockName::Receipt(_)));
+                if held.is_none() || !self.secrecy.allows(context, from, name, held) {
                     send(context, from, BlockMessage::Missing { ticket });
                 } else if self.is_busy(bytes_max.into()) {
                     refuse(context, from, ticket, BlockRefusal::Busy);

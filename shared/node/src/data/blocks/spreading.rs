@@ -7,6 +7,7 @@ use super::holdings::HolderMap;
 use super::placement::{self, Place, Rank};
 use crate::context::Context;
 use crate::contract::Ticket;
+use crate::data::secrecy;
 use crate::state_machine::{BlockRef, Document, JobState};
 use crate::steps;
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
@@ -187,10 +188,9 @@ impl Lane {
         for manifest in self.backlog.take(context.machine) {
             steps::step();
             let Manifest::Document(id) = manifest else { continue };
-            // A text that expires was stored for one count.
-            let Some(text) = context.state.documents.get(&id).filter(|text| text.expires_at.is_none()) else {
-                continue;
-            };
+            // A text that expires was stored for one count, and a private hand-in is not for guests.
+            let is_shared = |text: &&Document| secrecy::is_shared(context.machine, text);
+            let Some(text) = context.state.documents.get(&id).filter(is_shared) else { continue };
             if self.queue.len() < limits::REPAIRS_QUEUED_MAX {
                 self.enqueue(text, map, pace);
             } else {

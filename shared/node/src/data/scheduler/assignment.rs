@@ -34,6 +34,8 @@ pub(super) struct WorkerSlots {
     /// A full member gets only the tasks that others cannot take.
     pub is_full: bool,
     pub is_invited: bool,
+    /// See [`is_entrusted`](crate::data::secrecy::is_entrusted).
+    pub is_entrusted: bool,
     /// How fast it has fetched text.
     pub link: Option<Speed>,
 }
@@ -113,7 +115,8 @@ fn expected_worker<'a>(
         .planned_worker(task)
         .filter(|_| run.has_shortcuts() && run.states[task as usize].avoid.is_none())?;
     let node = holder_of_partial(run, map, workers, task).unwrap_or(planned);
-    let worker = workers.get(&node).filter(|worker| worker.is_trusted && !worker.stuck && !worker.is_full)?;
+    let worker =
+        workers.get(&node).filter(|worker| run.admits(worker) && !worker.stuck && !worker.is_full)?;
     Some((node, worker))
 }
 
@@ -215,8 +218,9 @@ pub(super) fn reducer(
         let is_running = || run.running.values().any(|running| running.task == task && running.node == node);
         !run.states[task as usize].votes.has_voted(node) && (run.verify() == 1 || !is_running())
     };
-    let able =
-        || workers.iter().filter(|(node, worker)| worker.is_trusted && !worker.stuck && is_available(**node));
+    let able = || {
+        workers.iter().filter(|(node, worker)| run.admits(worker) && !worker.stuck && is_available(**node))
+    };
     let failed = run.states[task as usize].avoid;
     let spares_invited =
         able().any(|(node, worker)| !worker.is_invited && !worker.is_full && Some(*node) != failed);
@@ -288,7 +292,7 @@ fn candidates<'a>(
     let busy: BTreeSet<NodeId> = busy.collect();
     let is_free = |node: &NodeId| !busy.contains(node) && !state.votes.has_voted(*node);
     let mut free: Vec<(&NodeId, &WorkerSlots)> =
-        workers.iter().filter(|(node, worker)| worker.is_trusted && is_free(node) && fits(worker)).collect();
+        workers.iter().filter(|(node, worker)| run.admits(worker) && is_free(node) && fits(worker)).collect();
     // The worker that failed is still better than none.
     if let Some(avoid) = state.avoid
         && free.iter().any(|(node, worker)| **node != avoid && !worker.stuck)
@@ -326,8 +330,8 @@ fn local_blocks(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Opt
 
 /// Finds a member with a cached partial, which makes the input blocks unnecessary.
 fn holder_of_partial(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Option<NodeId> {
-    let is_trusted = |node: &NodeId| workers.get(node).is_some_and(|worker| worker.is_trusted);
-    map.holders(Manifest::Partials(run.job.id), task).find(is_trusted)
+    let is_admitted = |node: &NodeId| workers.get(node).is_some_and(|worker| run.admits(worker));
+    map.holders(Manifest::Partials(run.job.id), task).find(is_admitted)
 }
 
 fn is_cached(run: &Run, map: &HolderMap, task: u32, node: NodeId) -> bool {

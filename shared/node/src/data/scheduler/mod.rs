@@ -23,8 +23,8 @@ pub(super) use planner::Planner;
 
 use super::blocks::holdings::HolderMap;
 use super::blocks::placement::{self, Place};
-use super::results;
 use super::tasks::{Cut, CutError};
+use super::{results, secrecy};
 use crate::api::{Event, Happening, What};
 use crate::compute::{Function, RowList, TaskOutput};
 use crate::config::Mutation;
@@ -110,6 +110,7 @@ impl Scheduler {
             }
             Ok(cut) => {
                 let mut run = Run::new(job.clone(), cut, self.retired_attempts);
+                run.is_private = !secrecy::is_shared_job(context.machine, job);
                 if job.is_slow() {
                     slow::delay_tasks(&mut run, context);
                     self.watch_at.get_or_insert(context.now + WATCH_INTERVAL);
@@ -233,6 +234,7 @@ impl Scheduler {
                         is_trusted,
                         is_full,
                         is_invited,
+                        is_entrusted: secrecy::is_entrusted(context, node),
                         link,
                     },
                 )

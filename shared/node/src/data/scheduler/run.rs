@@ -1,5 +1,6 @@
 //! The leader's bookkeeping for one running job: task states, attempts, timeouts and progress.
 
+use super::assignment::WorkerSlots;
 use super::ranges::{self, Reduction};
 use super::speeds::{Moves, Speed, Speeds};
 use super::votes::ResultVotes;
@@ -32,6 +33,8 @@ const DURATIONS_KEPT: usize = 64;
 #[derive(Debug)]
 pub(super) struct Run {
     pub job: Job,
+    /// Some of its texts are not [shared](crate::data::secrecy::is_shared).
+    pub is_private: bool,
     pub cut: Cut,
     pub states: Vec<TaskState>,
     pub waiting: BTreeSet<u32>,
@@ -105,6 +108,7 @@ impl Run {
             states: vec![TaskState::default(); tasks],
             waiting: (0..tasks as u32).collect(),
             job,
+            is_private: false,
             cut,
             running: BTreeMap::new(),
             attempts: retired,
@@ -125,6 +129,11 @@ impl Run {
             copied_to: None,
             committing: None,
         }
+    }
+
+    /// Whether a member may be given this job's tasks.
+    pub fn admits(&self, worker: &WorkerSlots) -> bool {
+        worker.is_trusted && (worker.is_entrusted || !self.is_private)
     }
 
     /// Whether servers may use word tables and excerpts. Neither can be checked by a hash, so verified jobs do without.

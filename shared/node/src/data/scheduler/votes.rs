@@ -226,7 +226,7 @@ impl Run {
 
     fn others(&self, task: u32, workers: &Workers) -> Others {
         let votes = &self.states[task as usize].votes;
-        let awaited = workers.iter().filter(|(node, worker)| worker.is_trusted && votes.is_awaited(**node));
+        let awaited = workers.iter().filter(|(node, worker)| self.admits(worker) && votes.is_awaited(**node));
         let (silent, answering): (Vec<_>, Vec<_>) = awaited.partition(|(_, worker)| worker.stuck);
         Others { answering: answering.len(), silent: silent.len() }
     }
@@ -291,8 +291,8 @@ impl Scheduler {
             tasks.into_iter().for_each(|task| self.settle(context, id, task, workers));
         }
         for run in self.runs.values_mut() {
-            run.lacking = (majority(run.verify()) as u32)
-                .saturating_sub(workers.values().filter(|worker| worker.is_trusted).count() as u32);
+            let admitted = workers.values().filter(|worker| run.admits(worker)).count();
+            run.lacking = majority(run.verify()).saturating_sub(admitted) as u32;
         }
     }
 

@@ -12,7 +12,7 @@ use super::blocks::{Blocks, placement};
 use super::results;
 use crate::api::{Reply, RequestError};
 use crate::context::{Arrival, Context, Details};
-use crate::contract::{RequestId, Ticket};
+use crate::contract::{Allowance, RequestId, Ticket};
 use crate::errors;
 use crate::state_machine::{BlockRef, NewText, Origin, Rejection, Retention};
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
@@ -314,6 +314,9 @@ impl Uploads {
     fn advance(&mut self, context: &mut Context<'_>, blocks: &mut Blocks, (upload_id, position): ChunkId) {
         self.wake = None;
         let Some(upload) = self.uploads.get_mut(&upload_id) else { return };
+        let erases = upload.details.as_ref().is_some_and(|details| details.upload.is_erasure);
+        let allowance =
+            if erases && context.manages(context.me) { Allowance::Overdraft } else { Allowance::Normal };
         let Some(chunk) = upload.under_way.get_mut(&position) else { return };
         let (keepers, copies) = placement::keepers(context);
         let mut next = chunk.next(&keepers, copies, context.now);
@@ -329,6 +332,7 @@ impl Uploads {
 
         // Results can be counted again, so they go first.
         if may_wait
+            && !erases
             && let Some(details) =
                 upload.details.as_ref().filter(|details| eviction::is_allowed(context, details))
             && !results::can_make_way(context)
@@ -352,8 +356,10 @@ impl Uploads {
                 }
                 self.settle(context, (upload_id, position), Ok(Reply::Done));
             }
+            // An erasure waits for the members to delete the blocks that its last batch has replaced.
             Next::Full
-                if may_wait && (results::can_make_way(context) || context.now < self.evicting_until) =>
+                if may_wait
+                    && (erases || results::can_make_way(context) || context.now < self.evicting_until) =>
             {
                 chunk.wait_for_space(context.now);
             }
@@ -364,14 +370,24 @@ impl Uploads {
                 for node in nodes {
                     if node == context.me {
                         chunk.asked(node, None, false, context.now);
-                        blocks.keep_chunk(context, block, bytes.clone(), manifest, (upload_id, position));
+                        blocks.keep_chunk(
+                            context,
+                            block,
+                            bytes.clone(),
+                            manifest,
+                            (upload_id, position),
+                            allowance,
+                        );
                         continue;
                     }
                     let ticket = context.tickets.next();
                     chunk.asked(node, Some(ticket), self.slow.contains_key(&node), context.now);
                     self.asked.insert(ticket, Asked { chunk: (upload_id, position), at: context.now });
-                    let put = PeerMessage::Block(BlockMessage::Put { ticket, hash: block.hash, manifest });
-                    context.send(node, &put, Class::Bulk, bytes.clone());
+                    let put = match allowance {
+                        Allowance::Normal => BlockMessage::Put { ticket, hash: block.hash, manifest },
+                        Allowance::Overdraft => BlockMessage::Replace { ticket, hash: block.hash, manifest },
+                    };
+                    context.send(node, &PeerMessage::Block(put), Class::Bulk, bytes.clone());
                 }
             }
         }

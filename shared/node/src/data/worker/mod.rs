@@ -132,7 +132,7 @@ impl Worker {
     }
 
     /// Accepts tasks from the leader. They can arrive before this node learns of a new leader, so a few are accepted
-    /// from any node until the leader of their term is known.
+    /// from any entrusted node until the leader of their term is known.
     fn is_trusted(&self, context: &Context<'_>, from: NodeId, attempt: Attempt) -> bool {
         if attempt.term == context.term && context.leader.is_some() {
             return context.leader == Some(from);
@@ -140,7 +140,9 @@ impl Worker {
         let ahead = attempt.term.get().checked_sub(context.term.get());
         let requesters = self.tasks.values().flat_map(|task| &task.requesters);
         let early = requesters.filter(|(early, _)| early.term >= attempt.term).count();
-        ahead.is_some_and(|ahead| ahead <= limits::RAFT_TERM_JUMP_MAX) && early < limits::EARLY_TASKS_MAX
+        ahead.is_some_and(|ahead| ahead <= limits::RAFT_TERM_JUMP_MAX)
+            && early < limits::EARLY_TASKS_MAX
+            && super::secrecy::is_entrusted(context, from)
     }
 
     fn assign(&mut self, context: &mut Context<'_>, blocks: &mut Blocks, task: Task) {

@@ -206,7 +206,7 @@ fn the_list_of_a_tasks_rows_is_stored_first_and_again_if_it_is_lost() {
 
     for _ in 0..2 {
         assert!(story.desk.ready.compute.is_empty());
-        let Some(BlockOp::Put { ticket, name, bytes }) = story.desk.ready.blocks.pop() else { panic!() };
+        let Some(BlockOp::Put { ticket, name, bytes, .. }) = story.desk.ready.blocks.pop() else { panic!() };
         assert_eq!((name, &bytes), (list.name(), &list.0));
         story.blocks.operation_done(&mut story.desk.context(), ticket, Ok(BlockOutcome::Stored));
         let Some(BlockEvent::Fetched { name, result }) = story.blocks.take_event() else { panic!() };

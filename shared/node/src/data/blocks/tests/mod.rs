@@ -427,3 +427,30 @@ fn a_copy_does_not_wait_for_all_blocks_of_a_pack() {
     }
     assert!(story.desk.sent().iter().any(|(to, _, _)| *to == node(3)));
 }
+
+#[test]
+fn a_fetched_block_whose_text_was_deleted_meanwhile_is_erased_soon() {
+    let mut story = Story::new();
+    story.fetch_in_ranges(SMALL, Duration::ZERO);
+    story.store(Ok(BlockOutcome::Stored));
+    assert_eq!(story.sweep(Duration::from_secs(30)), [content(SMALL)]);
+}
+
+#[test]
+fn a_late_copy_is_erased_whatever_the_members_clock_says() {
+    let mut story = Story::new();
+    let Manifest::Document(id) = TO_COME else { panic!() };
+    crate::testing::desk::add_empty_text(&mut story.desk.env.machine, id);
+    story.desk.apply(Command::DeleteDocument { id });
+
+    // As a follower, it applies the deletion when its own clock is two days ahead.
+    let stamp = story.desk.env.now;
+    story.desk.env.leader = Some(node(1));
+    story.sweep(Duration::from_hours(48));
+    let now = story.desk.env.now;
+    story.desk.env.clock.applied(stamp, now, false);
+
+    story.receive(1, put(Ticket(1), Hash::of(SMALL)), SMALL);
+    story.store(Ok(BlockOutcome::Stored));
+    assert_eq!(story.sweep(Duration::from_secs(5)), [content(SMALL)]);
+}

@@ -1,0 +1,112 @@
+//! A contributor's node gets no block, task or partial of a private text.
+
+use super::catalogue::{MINUTE, edit, store};
+use super::stories::{put_chunk, result, submit, with_servers};
+use crate::api::{ErrorCode, Reply, Request};
+use crate::state_machine::{BlockRef, Document, JobKind, JobOptions, Retention};
+use crate::testing::Cluster;
+use crate::wire::invitation::Permission;
+use crate::wire::session::Eligibility;
+use base::ids::{Kind, NodeId};
+use catalogue::{Edit, Placement, Pupil, RoundKey, RoundState, Upload};
+use words::Mode;
+
+/// A server, and a contributor's tab.
+fn classroom(seed: u64) -> (Cluster, NodeId, NodeId) {
+    let (mut cluster, nodes) = with_servers(seed, 1);
+    let guest = cluster.start(Kind::Tab);
+    cluster.wait("its admission", |cluster| cluster.node(guest).cluster().is_some());
+    cluster.relink(guest, |profile| {
+        profile.eligibility = Eligibility::Never;
+        profile.permission = Permission::Contribute;
+    });
+    cluster.wait("the guest", |cluster| cluster.is_settled(1, 2));
+    edit(&mut cluster, nodes[0], Edit::OpenRound { name: "Monday".into(), key: RoundKey(1) }).unwrap();
+    (cluster, nodes[0], guest)
+}
+
+fn hand_in(cluster: &mut Cluster, at: NodeId, marker: &str) -> Document {
+    let placement = Placement::HandIn { round: 1, pupil: Pupil::new(at, "Ana") };
+    let words = format!("{marker} ").repeat(30_000);
+    store(cluster, at, "Monday/essay", words.as_bytes(), Upload::new(placement, Default::default())).unwrap()
+}
+
+fn temporary(cluster: &mut Cluster, at: NodeId, marker: &str) -> Document {
+    let open = Request::OpenUpload { name: "diary".into(), retention: Retention::Transient, document: None };
+    let Ok(Reply::UploadOpened { upload }) = cluster.ask(at, open) else { panic!("no upload") };
+    let chunk = put_chunk(cluster, at, upload, 0, format!("{marker} ").repeat(100).into());
+    cluster.wait("the chunk", |cluster| cluster.is_answered(chunk));
+    match cluster.ask(at, Request::FinishUpload { upload, origin: None }) {
+        Ok(Reply::Document(text)) => *text,
+        other => panic!("{other:?}"),
+    }
+}
+
+fn has_block_with(cluster: &Cluster, node: NodeId, marker: &str) -> bool {
+    let has_marker = |block: &bytes::Bytes| block.windows(marker.len()).any(|part| part == marker.as_bytes());
+    cluster.blocks_of(node).values().any(has_marker)
+}
+
+/// A changed program can ask for any block that its log names.
+fn can_fetch(cluster: &mut Cluster, guest: NodeId, block: BlockRef) -> bool {
+    cluster.poke(guest, |node| node.env.profile.permission = Permission::Manage);
+    let reply = cluster.ask(guest, Request::ReadBlock { block });
+    cluster.poke(guest, |node| node.env.profile.permission = Permission::Contribute);
+    reply.is_ok()
+}
+
+#[test]
+fn private_texts_reach_a_contributor_neither_by_counts_nor_as_working_copies() {
+    let (mut cluster, server, guest) = classroom(1201);
+    let draft = hand_in(&mut cluster, server, "zqdraft");
+    let essay = hand_in(&mut cluster, server, "zqessay");
+    let diary = temporary(&mut cluster, server, "zqdiary");
+    super::stories::upload(&mut cluster, server, "zqshared ".repeat(100).as_bytes());
+
+    // A verified count needs a second member, and there is only the guest.
+    let documents = vec![draft.id, essay.id, diary.id];
+    let options = JobOptions { mode: Mode::Unicode, top: 20, verify: 3 };
+    cluster.ask(server, Request::SubmitJob { job: None, documents, options, kind: JobKind::Words }).unwrap();
+    let job = submit(&mut cluster, server, &[draft.id, essay.id, diary.id], Mode::Unicode);
+    result(&mut cluster, server, job);
+    let running: Vec<_> = cluster.node(server).state().jobs.keys().copied().collect();
+    cluster.run_for(MINUTE);
+    running.into_iter().for_each(|job| drop(cluster.ask(server, Request::CancelJob { job })));
+    cluster.run_for(4 * MINUTE);
+
+    assert!(has_block_with(&cluster, guest, "zqshared"));
+    for marker in ["zqdraft", "zqessay", "zqdiary"] {
+        assert!(!has_block_with(&cluster, guest, marker), "{marker}");
+    }
+}
+
+#[test]
+fn holders_refuse_private_blocks_and_results_until_a_round_is_revealed() {
+    let (mut cluster, server, guest) = classroom(1202);
+    let draft = hand_in(&mut cluster, server, "zqdraft");
+    let essay = hand_in(&mut cluster, server, "zqessay");
+    let diary = temporary(&mut cluster, server, "zqdiary");
+    let own = temporary(&mut cluster, guest, "zqown");
+    let job = submit(&mut cluster, server, &[essay.id], Mode::Unicode);
+    let table = result(&mut cluster, server, job).table[0];
+    let blocks = [draft.blocks[0], essay.blocks[0], table, diary.blocks[0], own.blocks[0]];
+
+    assert_eq!(blocks.map(|block| can_fetch(&mut cluster, guest, block)), [false, false, false, false, true]);
+    edit(&mut cluster, server, Edit::SetRound { number: 1, state: RoundState::Revealed }).unwrap();
+    assert_eq!(blocks.map(|block| can_fetch(&mut cluster, guest, block)), [false, true, true, false, true]);
+}
+
+#[test]
+fn a_contributor_cannot_have_private_texts_counted() {
+    let (mut cluster, server, guest) = classroom(1203);
+    let private = [hand_in(&mut cluster, server, "zqessay"), temporary(&mut cluster, server, "zqdiary")];
+    for text in private {
+        let options = JobOptions { mode: Mode::Unicode, top: 20, verify: 1 };
+        let count = Request::SubmitJob { job: None, documents: vec![text.id], options, kind: JobKind::Words };
+        assert_eq!(cluster.ask(guest, count).unwrap_err().code, ErrorCode::NotFound);
+    }
+
+    let own = temporary(&mut cluster, guest, "zqown");
+    let job = submit(&mut cluster, guest, &[own.id], Mode::Unicode);
+    assert_eq!(result(&mut cluster, guest, job).summary.totals.words, 100);
+}
