@@ -254,7 +254,8 @@ impl<'a> Relay<'a> {
 
     fn admit(&mut self, line: u64, hello: Hello) -> Result<ConnectionId, Refusal> {
         let Hello { public_key, claim, profile, attempt, .. } = hello;
-        let admitted = Admitted { node: public_key.id(), claim, profile, attempt, evidence: None };
+        let admitted =
+            Admitted { node: public_key.id(), claim, profile, attempt, evidence: None, invitation: None };
         match self.broker.admit(&self.room, admitted.clone(), self.link(line)) {
             Err(Refusal::Founding | Refusal::Deserted) => {
                 self.save();

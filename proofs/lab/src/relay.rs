@@ -40,7 +40,7 @@ impl Relay {
 
     pub fn connect(&mut self, node: NodeId, profile: Profile, now: Time) -> Result<(), Refusal> {
         let (claim, attempt) = (Claim::Member(self.cluster), Attempt::of_run(now));
-        let admitted = Admitted { node, claim, profile, attempt, evidence: None };
+        let admitted = Admitted { node, claim, profile, attempt, evidence: None, invitation: None };
         let connection = match self.admit(admitted.clone()) {
             // The first member is admitted once the broker has recorded whose room this is.
             Err(Refusal::Founding) => self.admit(admitted)?,

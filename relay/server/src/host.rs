@@ -156,6 +156,9 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     let gate = Gate::new(token.clone(), mesh::id_of(&identity));
     let scale = config.timeout_scale();
     let hub = Hub::new(records, gate, chaos.clone(), listen.port() != 0, join.origins, room.clone(), scale);
+    let restored = room_host::files::read_revocations(&data)
+        .map_err(|source| HostError::KeptRooms { path: room_host::files::of_revocations(&data), source })?;
+    hub.import_revocations(restored);
 
     let (place, http) = origins(public_url.as_ref(), scheme, addr);
     let hosting = Hosting::new(http, domain, options.threads, config, nodes.is_empty())?;
@@ -270,8 +273,12 @@ fn serve(
         Some(Host::Domain(name)) => name,
         _ => os::local_name(),
     };
-    let admission =
-        Arc::new(Admission { has_secret: state.token.is_some(), public_url, hub: Some(hub.clone()) });
+    let admission = Arc::new(Admission {
+        has_secret: state.token.is_some(),
+        public_url,
+        hub: Some(hub.clone()),
+        revoked: hub.revoked_links(),
+    });
     let authority = certificates.as_ref().and_then(Certificates::authority);
     let issuer = authority.map(|authority| http::certificate::router(authority, secrets.clone()));
     let sockets = crate::socket::router(hub.clone(), mesh.rooms.clone());

@@ -2,14 +2,14 @@
 
 use crate::http::keep_alive::UNBUFFERED;
 use crate::http::origin::Admission;
-use crate::http::{ApiResult, Delivered, Reason, access, body, cross_origin, events, page};
+use crate::http::{ApiResult, Delivered, LinkEnd, Reason, access, body, cross_origin, events, page};
 use crate::keep_alive::{self, Idle, IsEventStream, Waiting};
 use crate::quotas;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{ConnectInfo, Request};
-use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
-use axum::http::{HeaderValue, Method, StatusCode};
+use axum::http::header::CONTENT_TYPE;
+use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::serve::Listener;
 use base::limits;
@@ -17,7 +17,8 @@ use futures_util::{StreamExt as _, stream};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use relay::os::{self, set_low_latency};
+use node::wire::lineage::Validity;
+use relay::os::set_low_latency;
 use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
@@ -29,7 +30,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinHandle;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tower::ServiceExt as _;
@@ -241,7 +242,7 @@ impl Connection {
         let Connection { admission, from, .. } = self;
         let method = request.method().clone();
         let isolate = page::can_isolate(request.headers());
-        let credential = request.headers().get(AUTHORIZATION).filter(|_| admission.has_secret).cloned();
+        let link = access::validity(request.headers()).filter(|_| admission.has_secret);
         request.extensions_mut().insert(ConnectInfo(*from));
         let request = body::drain_on_drop(request.map(Body::new));
         let origin = admission.allowed_origin(request.headers());
@@ -252,20 +253,20 @@ impl Connection {
             (Err(refused), _) => refused.into_response(),
         };
         if is_endless(&response) {
-            response = self.limit_stream(credential, response).into_response();
+            response = self.limit_stream(link, response).into_response();
         }
         origin.into_iter().for_each(|origin| cross_origin::allow(origin, &mut response));
         log_request(*from, &method, &response);
         page::secure(response, isolate)
     }
 
-    /// Ends an event stream when the server stops, the client's link expires, or other clients need its share.
-    fn limit_stream(&self, credential: Option<HeaderValue>, mut response: Response) -> ApiResult<Response> {
+    /// Ends an event stream when the server stops, the client's link expires or is revoked, or other clients need its share.
+    fn limit_stream(&self, link: Option<Validity>, mut response: Response) -> ApiResult<Response> {
         let (mut share, mut stopped) = (quotas::watch(self.from.ip())?, self.stopped.clone());
-        let link_ends = credential.as_ref().and_then(access::link_expiry);
+        let link_end = LinkEnd::wait_for(link, self.admission.revoked.clone());
         let until_over = async move {
             tokio::select! {
-                () = sleep(link_ends.map_or(Duration::MAX, |end| end.since(os::now()))) => "link_expired",
+                end = link_end => end.reason(),
                 () = until_stopped(&mut stopped) => "stopping",
                 () = share.evicted() => {
                     quotas::WATCHES.record("watches");

@@ -104,7 +104,12 @@ async fn start_with_http(
     let node = driver::start_node(options).await?;
     event_log::start(&node, &[], false);
     let nodes = vec![node.clone()];
-    let admission = Arc::new(Admission { has_secret: token.is_some(), public_url, hub: None });
+    let admission = Arc::new(Admission {
+        has_secret: token.is_some(),
+        public_url,
+        hub: None,
+        revoked: node.revoked_links(),
+    });
     let uploads = OpenUploads::open(node.folder().join("uploads"), room.clone());
     let state = AppState {
         nodes,

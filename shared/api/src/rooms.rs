@@ -1,5 +1,6 @@
 //! JSON types for rooms, their invitations and their join codes.
 
+use base::ids::NodeId;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
 
@@ -66,6 +67,52 @@ pub struct NewRoom {
 pub struct InvitationList {
     /// The parts of links after `#`, the weakest first. Empty if the relay has no secret.
     pub invitations: Vec<String>,
+}
+
+/// The request to revoke an invitation.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct Revocation {
+    /// The part of its link after `#`, without `&ca=…`.
+    pub invitation: String,
+}
+
+/// The invitation with which a member has joined.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct MemberLink {
+    /// Whether blocking the member revokes an invitation. It does not if the member has joined with the secret, or if its
+    /// invitation is revoked already.
+    pub invited: bool,
+    /// The other members that have joined with this invitation, or with one that was derived from it.
+    pub shared_with: Vec<LinkHolder>,
+    /// Whether the link of this request would end too.
+    pub ends_own_link: bool,
+}
+
+/// A member that has joined by invitation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct LinkHolder {
+    /// The member's id.
+    pub node: NodeId,
+    /// The member's name.
+    pub name: String,
+}
+
+impl MemberLink {
+    /// Says who else loses access if the member called `name` is removed, unless no other member does.
+    pub fn warning(&self, name: &str) -> Option<String> {
+        let names: Vec<&str> = self.shared_with.iter().map(|holder| holder.name.as_str()).collect();
+        let others = match (names.join(", "), self.ends_own_link) {
+            (names, false) if names.is_empty() => return None,
+            (names, true) if names.is_empty() => "you".to_owned(),
+            (names, true) => format!("{names} and you"),
+            (names, false) => names,
+        };
+        Some(format!("Removing {name} revokes the link with which it joined. That also locks out {others}."))
+    }
 }
 
 /// A room's join code.

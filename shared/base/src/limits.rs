@@ -51,6 +51,12 @@ pub const QUARANTINED_MAX: usize = ROOM_MEMBERS_MAX;
 /// Members that a manager has set to vote, not to vote, or to be excluded.
 pub const POLICIES_MAX: usize = 4 * ROOM_MEMBERS_MAX;
 
+/// Revoked invitations of one room that have not expired.
+pub const REVOKED_LINKS_MAX: usize = 4096;
+
+/// Members of one room whose invitations the relays remember. The earliest is forgotten first.
+pub const GUESTS_MAX: usize = 4 * ROOM_MEMBERS_MAX;
+
 // ---- Connections ----
 
 /// A socket's read buffer. Kept small because it is zeroed before every read and most messages are small.

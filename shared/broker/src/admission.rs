@@ -8,6 +8,7 @@ use base::limits;
 use base::time::{Duration, Time};
 use session::frames::{Attempt, Claim, Class, Eligibility, Kind, Profile, Refusal, RelayFrame, Welcome};
 use session::invitation::Permission;
+use session::lineage::Validity;
 use session::program::Level;
 use std::collections::BTreeSet;
 
@@ -26,6 +27,8 @@ pub struct Admitted {
     pub profile: Profile,
     pub attempt: Attempt,
     pub evidence: Option<Evidence>,
+    /// The invitation that the driver has verified, unless the node has the secret or needs none.
+    pub invitation: Option<Validity>,
 }
 
 /// How a node can join.
@@ -60,7 +63,7 @@ impl Broker {
             }
             return Err(Refusal::Founding);
         }
-        let Admitted { node, profile, attempt, evidence, .. } = admitted;
+        let Admitted { node, profile, attempt, evidence, invitation, .. } = admitted;
         let id = self.new_connection();
         let room = self.rooms.get(name).ok_or(Refusal::Founding)?;
         let owner = room.owner.ok_or(Refusal::Founding)?;
@@ -81,10 +84,15 @@ impl Broker {
         };
         link.offer(Class::Control, RelayFrame::Welcome(welcome));
         self.offer_addresses(&link);
+        self.offer_revoked(name, &profile, &link);
+        // The other relays learn of the invitation before the member, so that each of them can remove it.
+        if let Some(invitation) = invitation {
+            self.note_guest(name, node, invitation);
+        }
 
         let follows = follows.is_some();
         let seat = Seat { cluster: owner.cluster, attempt, profile, frozen: false, follows, evidence };
-        let at = Location::Here(Connection { id, link: Box::new(link), has_founded: false });
+        let at = Location::Here(Connection { id, link: Box::new(link), has_founded: false, invitation });
         self.connections.insert(id, (name.clone(), node));
         self.seat(name, node, Member { seat, at, contested: None });
         self.review(name);
@@ -103,6 +111,9 @@ impl Broker {
         }
         if self.ledger.is_deleted(name) {
             return Err(protocol(base::ROOM_DELETED));
+        }
+        if admitted.invitation.is_some_and(|invitation| self.is_revoked(name, invitation)) {
+            return Err(Refusal::Revoked);
         }
         if self.ledger.is_full_without(name) {
             return Err(Refusal::TooManyRooms { rooms_max: limits::ROOMS_MAX as u32 });

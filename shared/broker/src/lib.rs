@@ -2,13 +2,14 @@
 //!
 //! It has no sockets, files or clock, so that the relay, the simulator and tests all drive the same code. A driver must
 //!
-//! - call [`Broker::tick`] every [`TICK`];
+//! - call [`Broker::tick`] every [`TICK`], and [`Broker::expire_links`] too if it admits invitations;
 //! - after any other call, write [`Broker::unsaved`] to disk and pass it to [`Broker::saved`]. A room changes its owner only then.
 //!
 //! The broker does not read frames, and adds the sender itself, so that no member can send in the name of another.
 
 mod admission;
 mod ledger;
+mod links;
 mod listing;
 mod mesh;
 mod message;
@@ -21,7 +22,7 @@ mod tests;
 pub mod timed_faults;
 
 pub use admission::Admitted;
-pub use ledger::{Owner, Records, RelayRecord, Stage};
+pub use ledger::{Owner, Records, RelayRecord, RoomLinks, Stage, TooManyRevoked};
 pub use listing::{Listing, RelayOfCluster};
 pub use mesh::{MeshStatus, RelayState, RelayStatus};
 pub use message::{Evidence, MESH_VERSION, Message, Seat};
@@ -35,6 +36,7 @@ use ledger::Ledger;
 use mesh::Peer;
 use room::{Location, Room};
 use session::frames::{Class, ClientFrame, Frame, Refusal, RelayFrame};
+use session::minute::Minute;
 use std::collections::BTreeMap;
 use std::fmt;
 use takeover::Candidate;
@@ -136,6 +138,8 @@ pub struct Broker {
     closed: bool,
     /// See [`Broker::take_changes`].
     has_changes: bool,
+    /// No connected member's invitation expires before this minute.
+    links_checked_until: Option<Minute>,
     forwarded_bytes: u64,
     dropped_frames: u64,
     slow_readers: u64,
@@ -171,6 +175,7 @@ impl Broker {
             addresses: Vec::new(),
             closed: false,
             has_changes: true,
+            links_checked_until: None,
             forwarded_bytes: 0,
             dropped_frames: 0,
             slow_readers: 0,

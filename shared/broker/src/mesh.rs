@@ -6,18 +6,23 @@ use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::Duration;
 use session::frames::{Class, Refusal, RelayFrame};
-use std::collections::BTreeMap;
+use session::lineage::LinkId;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A linked relay.
 #[derive(Debug)]
 pub(crate) struct Peer {
-    connection: ConnectionId,
+    pub connection: ConnectionId,
     pub link: Box<dyn Link<Message>>,
     /// The relay with the lower id has dialled.
     is_preferred: bool,
     seats: BTreeMap<RoomName, BTreeMap<NodeId, Seat>>,
     /// Its first report has arrived, and with it all of its members.
     is_synced: bool,
+    /// See [`Broker::share_links`].
+    pub takes_links: bool,
+    /// The invitations that it has reported as revoked.
+    pub revoked: BTreeMap<RoomName, BTreeSet<LinkId>>,
 }
 
 impl Peer {
@@ -118,8 +123,15 @@ impl Broker {
             return Err(Refusal::AlreadyConnected);
         }
         let connection = self.new_connection();
-        let peer =
-            Peer { connection, link: Box::new(link), is_preferred, seats: BTreeMap::new(), is_synced: false };
+        let peer = Peer {
+            connection,
+            link: Box::new(link),
+            is_preferred,
+            seats: BTreeMap::new(),
+            is_synced: false,
+            takes_links: false,
+            revoked: BTreeMap::new(),
+        };
         // The members of a replaced link keep their seats until the new one has reported.
         if let Some(former) = self.peers.insert(relay, peer) {
             former.link.cut(Refusal::AlreadyConnected);
@@ -221,6 +233,10 @@ impl Broker {
             }
             Message::Blocked { room, at, nodes } => self.set_blocked(&room, at, nodes),
             Message::Candidate { room, node, candidate } => self.add_candidate(&room, node, candidate),
+            Message::Links { room, links } => {
+                peer.revoked.insert(room.clone(), links.revoked().collect());
+                self.import_links(&room, links);
+            }
         }
     }
 

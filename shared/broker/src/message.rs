@@ -1,6 +1,6 @@
 //! The messages between two linked relays. A link is ordered and reliable, except that it drops bulk frames when it is slow.
 
-use crate::ledger::Report;
+use crate::ledger::{Report, RoomLinks};
 use crate::takeover::Candidate;
 use base::codec::{DecodeError, decode, encode};
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
@@ -31,6 +31,8 @@ pub enum Message {
     Blocked { room: RoomName, at: Time, nodes: BTreeSet<NodeId> },
     /// A member offers to take over a cluster that has lost most of its voters.
     Candidate { room: RoomName, node: NodeId, candidate: Candidate },
+    /// All that the sender knows about a room's invitations. See [`Broker::share_links`](crate::Broker::share_links).
+    Links { room: RoomName, links: RoomLinks },
 }
 
 /// A member's place at a relay.

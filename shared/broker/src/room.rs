@@ -6,6 +6,7 @@ use crate::{ConnectionId, Link, Offered, Seat};
 use base::ids::{ClusterId, NodeId, RelayId};
 use base::time::{Duration, Time};
 use session::frames::{Class, Peer, Profile, Refusal, RelayFrame};
+use session::lineage::Validity;
 use session::program::Level;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -68,6 +69,8 @@ pub(crate) struct Connection {
     pub link: Box<dyn Link<RelayFrame>>,
     /// It is the founder, and has the new cluster on disk.
     pub has_founded: bool,
+    /// The connection ends with this invitation.
+    pub invitation: Option<Validity>,
 }
 
 impl Room {

@@ -85,7 +85,10 @@ impl Input {
             RelayFrame::Founded => Some(Input::Founded),
             RelayFrame::Succeeded { cluster, by } => Some(Input::Succeeded { cluster, by }),
             RelayFrame::Reserved => Some(Input::Reserved),
-            RelayFrame::Challenge { .. } | RelayFrame::Refused(_) | RelayFrame::Relays(_) => None,
+            RelayFrame::Challenge { .. }
+            | RelayFrame::Refused(_)
+            | RelayFrame::Relays(_)
+            | RelayFrame::Revoked(_) => None,
         }
     }
 

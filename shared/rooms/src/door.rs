@@ -3,6 +3,7 @@
 use base::ids::{Hash, RoomName};
 use base::time::{Duration, Time};
 use node::wire::identity::RoomToken;
+use node::wire::lineage::{Lineage, Validity};
 use node::wire::minute::Minute;
 use serde::{Deserialize, Serialize};
 
@@ -22,19 +23,28 @@ pub struct Door {
     changed_at: Time,
     /// When the invitations that it gives expire. `None`: it is closed.
     links_until: Option<Time>,
+    /// The lineage of the link that has opened it. Its invitations are derived from that link, and end with it.
+    #[serde(default, skip_serializing_if = "Lineage::is_empty")]
+    opened_by: Lineage,
 }
 
 impl Door {
     /// The door follows the `former` one even if that has come from a relay whose clock is ahead.
     pub fn closed(former: Option<Door>, now: Time) -> Door {
         let after = former.map_or(Time::ZERO, |former| former.changed_at + Duration::from_millis(1));
-        Door { changed_at: now.max(after), links_until: None }
+        Door { changed_at: now.max(after), links_until: None, opened_by: Lineage::default() }
     }
 
-    /// Its invitations do not outlast the link that opens it, which expires at `limit`.
-    pub fn opened(former: Option<Door>, limit: Option<Time>, now: Time) -> Door {
+    /// Its invitations do not outlast the `link` that opens it, unless that is the secret.
+    pub fn opened(former: Option<Door>, link: Option<Validity>, now: Time) -> Door {
+        let limit = link.and_then(|link| link.until).map(Minute::time);
         let links_until = limit.into_iter().chain([now + LINK_LIFETIME]).min();
-        Door { links_until, ..Door::closed(former, now) }
+        let opened_by = link.map(|link| link.lineage).unwrap_or_default();
+        Door { links_until, opened_by, ..Door::closed(former, now) }
+    }
+
+    pub fn opened_by(self) -> Lineage {
+        self.opened_by
     }
 
     /// `None` once it is closed, or has expired.
@@ -115,10 +125,12 @@ mod tests {
             assert_ne!(other.unwrap(), first);
         }
         let an_hour_ago = Time::from_millis(now.as_millis() - 3_600_001);
+        let id = node::wire::lineage::LinkId([1; 5]);
+        let expired = Validity { id, lineage: Lineage::root(id), until: Minute::from_time(an_hour_ago) };
         for over in [
             Door::closed(Some(door), now),
             Door { changed_at: an_hour_ago, ..door },
-            Door::opened(None, Some(now), now),
+            Door::opened(None, Some(expired), now),
         ] {
             assert_eq!(code(over, "a", "one"), None);
         }

@@ -70,6 +70,7 @@ impl Relay {
             profile: Profile::new("Ada", Kind::Tab),
             attempt: Default::default(),
             evidence: None,
+            invitation: None,
         };
         self.broker.admit(room, member, Unread).unwrap()
     }

@@ -59,6 +59,17 @@ pub fn split_question(text: &str) -> (&str, Option<&str>) {
     }
 }
 
+impl Invitation {
+    /// Finds the invitation in a whole link, or in its part after the `#`.
+    pub fn in_link(text: &str) -> Option<Invitation> {
+        let fragment = text.split_once('#').map_or(text, |(_, fragment)| fragment);
+        match Fragment::parse(fragment.trim()).pass? {
+            Pass::Invitation(invitation) => Some(invitation),
+            Pass::Secret(_) => None,
+        }
+    }
+}
+
 impl Pass {
     /// Users choose secrets freely, so any text that is not an invitation is a secret. Returns `None` for an empty text.
     pub fn parse(text: &str) -> Option<Pass> {

@@ -13,6 +13,7 @@
 use super::SESSION_VERSION;
 use super::identity::{Nonce, Proof, PublicKey};
 use super::invitation::{Credential, Permission};
+use super::lineage::LinkId;
 use super::minute::Minute;
 use super::pieces::Joined;
 use crate::program::{Level, Program};
@@ -264,6 +265,8 @@ pub enum RelayFrame {
     Reserved,
     /// The addresses of all relays, as `http://HOST:PORT`. Sent after the welcome if there are several, and whenever they change.
     Relays(Vec<String>),
+    /// All revoked invitations of the room, for a server with its own HTTP API. Sent after the welcome, and after each revocation.
+    Revoked(Vec<LinkId>),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -351,6 +354,8 @@ pub enum Refusal {
     Outnumbered { room: ClusterId },
     #[error("a manager of this room has removed this member: ask them if that was a mistake")]
     Blocked,
+    #[error("a manager of this room has revoked this link: ask for a new one")]
+    Revoked,
 }
 
 fn outdated(room: Level, program: &Program) -> String {

@@ -1,9 +1,10 @@
 //! Invitations: links that permit viewing, reading, contributing or managing, with an optional expiry time.
 //!
 //! An invitation carries an authentication tag keyed by the room's secret, so a relay can verify it without storing anything.
-//! Its holder cannot recover the secret, or change the room, permission or expiry time.
+//! Its holder cannot recover the secret, or change the room, permission, expiry time or [`Lineage`].
 
 use super::identity::{RoomToken, is_same};
+use super::lineage::{Lineage, LinkId, Validity};
 use super::minute::Minute;
 use base::ids::RoomName;
 use base::time::Time;
@@ -31,20 +32,35 @@ const TAG_BYTES: usize = 12;
 /// The length of the checksum after the tag, which distinguishes an invitation from a user-chosen secret.
 const CHECK_BYTES: usize = 3;
 
+/// The length of the tag and the checksum in base 32.
+const SEAL_CHARACTERS: usize = 24;
+
 /// Written as `watch.KEY`, `read.KEY`, `contribute.KEY` or `join.KEY`, or with an expiry time as `watch.20270131T1800Z.KEY`.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// `KEY` consists of the lineage, the tag and the checksum.
+#[derive(Clone, PartialEq, Eq)]
 pub struct Invitation {
     permission: Permission,
-    /// `None` is valid until the room's secret changes.
+    /// `None` is valid until it is revoked, or the room's secret changes.
     until: Option<Minute>,
+    /// It is empty in the invitations of releases up to 0.5.0.
+    lineage: Lineage,
     tag: [u8; TAG_BYTES],
 }
 
 /// What a client presents to authenticate. The room's secret itself is never sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "EncodedCredential", into = "EncodedCredential")]
 pub enum Credential {
     Member(RoomToken),
     Invitation(Invitation),
+}
+
+/// An invitation without a lineage has a separate variant, which the relays and nodes of release 0.5.0 understand.
+#[derive(Serialize, Deserialize)]
+enum EncodedCredential {
+    Member(RoomToken),
+    Plain(Permission, Option<Minute>, [u8; TAG_BYTES]),
+    WithLineage(Permission, Option<Minute>, [u8; TAG_BYTES], Lineage),
 }
 
 /// Why a credential was rejected.
@@ -84,14 +100,36 @@ impl PartialOrd for Permission {
 }
 
 impl Invitation {
-    /// `token` is the room's own token.
+    /// Makes an invitation whose `lineage` ends in a new random id. `token` is the room's own token.
+    pub fn issue(
+        token: &RoomToken,
+        room: &RoomName,
+        permission: Permission,
+        until: Option<Minute>,
+        lineage: Lineage,
+    ) -> Invitation {
+        Invitation { permission, until, lineage, tag: tag(token, room, permission, until, lineage) }
+    }
+
+    /// Makes an invitation as releases up to 0.5.0 did, for tests. Users get theirs from [`Invitation::issue`].
     pub fn new(
         token: &RoomToken,
         room: &RoomName,
         permission: Permission,
         until: Option<Minute>,
     ) -> Invitation {
-        Invitation { permission, until, tag: tag(token, room, permission, until) }
+        Invitation::issue(token, room, permission, until, Lineage::default())
+    }
+
+    /// An invitation without a lineage gets its id from its tag, so that it can be revoked too.
+    pub fn validity(&self) -> Validity {
+        let until = self.until;
+        if let Some(id) = self.lineage.ids().last() {
+            return Validity { id, lineage: self.lineage, until };
+        }
+        let hash = blake3::derive_key("wordraft 2027 id of an invitation", &self.tag);
+        let id = LinkId(std::array::from_fn(|index| hash[index]));
+        Validity { id, lineage: Lineage::root(id), until }
     }
 
     pub fn permission(&self) -> Permission {
@@ -109,14 +147,17 @@ impl Invitation {
             None => (allowed, None),
         };
         let permission = Permission::BY_ACCESS.into_iter().find(|permission| permission.word() == word)?;
-        let key: [u8; TAG_BYTES + CHECK_BYTES] = base::digits::from_base32(key)?;
-        let (tag, check) = key.split_at_checked(TAG_BYTES)?;
-        let invitation = Invitation { permission, until, tag: tag.try_into().ok()? };
+
+        let (lineage, seal) = key.split_at_checked(key.len().checked_sub(SEAL_CHARACTERS)?)?;
+        let lineage = Lineage::from_text(lineage)?;
+        let seal: [u8; TAG_BYTES + CHECK_BYTES] = base::digits::from_base32(seal)?;
+        let (tag, check) = seal.split_at_checked(TAG_BYTES)?;
+        let invitation = Invitation { permission, until, lineage, tag: tag.try_into().ok()? };
         (check == invitation.check()).then_some(invitation)
     }
 
     fn check(&self) -> [u8; CHECK_BYTES] {
-        let text = [allowed(self.permission, self.until).as_bytes(), &self.tag].concat();
+        let text = [terms(self.permission, self.until, self.lineage).as_bytes(), &self.tag].concat();
         let hash = blake3::hash(&text);
         [0, 1, 2].map(|index| hash.as_bytes()[index])
     }
@@ -127,9 +168,21 @@ fn allowed(permission: Permission, until: Option<Minute>) -> String {
     format!("{}{end}", permission.word())
 }
 
-fn tag(token: &RoomToken, room: &RoomName, permission: Permission, until: Option<Minute>) -> [u8; TAG_BYTES] {
+/// The text that the tag and the checksum protect.
+fn terms(permission: Permission, until: Option<Minute>, lineage: Lineage) -> String {
+    let allowed = allowed(permission, until);
+    if lineage.is_empty() { allowed } else { format!("{allowed}/{lineage}") }
+}
+
+fn tag(
+    token: &RoomToken,
+    room: &RoomName,
+    permission: Permission,
+    until: Option<Minute>,
+    lineage: Lineage,
+) -> [u8; TAG_BYTES] {
     let key = blake3::derive_key("wordraft 2026 room token: invitations", token.to_text().as_bytes());
-    let hash = blake3::keyed_hash(&key, format!("{room}/{}", allowed(permission, until)).as_bytes());
+    let hash = blake3::keyed_hash(&key, format!("{room}/{}", terms(permission, until, lineage)).as_bytes());
     let mut tag = [0; TAG_BYTES];
     tag.copy_from_slice(&hash.as_bytes()[..TAG_BYTES]);
     tag
@@ -138,15 +191,15 @@ fn tag(token: &RoomToken, room: &RoomName, permission: Permission, until: Option
 /// The form used in links and in `Authorization: Bearer`.
 impl fmt::Display for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let key = base::digits::base32(&[&self.tag[..], &self.check()].concat());
-        write!(f, "{}.{key}", allowed(self.permission, self.until))
+        let seal = base::digits::base32(&[&self.tag[..], &self.check()].concat());
+        write!(f, "{}.{}{seal}", allowed(self.permission, self.until), self.lineage)
     }
 }
 
 /// Redacts the tag.
 impl fmt::Debug for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Invitation({})", allowed(self.permission, self.until))
+        write!(f, "Invitation({})", terms(self.permission, self.until, self.lineage))
     }
 }
 
@@ -156,6 +209,14 @@ impl Credential {
         match self {
             Credential::Member(_) => Permission::Manage,
             Credential::Invitation(invitation) => invitation.permission,
+        }
+    }
+
+    /// Returns what ends an invitation, without verifying it. The secret is never revoked, and does not expire.
+    pub fn validity(&self) -> Option<Validity> {
+        match self {
+            Credential::Member(_) => None,
+            Credential::Invitation(invitation) => Some(invitation.validity()),
         }
     }
 
@@ -173,8 +234,37 @@ impl Credential {
     }
 }
 
+impl From<Credential> for EncodedCredential {
+    fn from(credential: Credential) -> EncodedCredential {
+        match credential {
+            Credential::Member(token) => EncodedCredential::Member(token),
+            Credential::Invitation(Invitation { permission, until, lineage, tag }) if lineage.is_empty() => {
+                EncodedCredential::Plain(permission, until, tag)
+            }
+            Credential::Invitation(Invitation { permission, until, lineage, tag }) => {
+                EncodedCredential::WithLineage(permission, until, tag, lineage)
+            }
+        }
+    }
+}
+
+impl From<EncodedCredential> for Credential {
+    fn from(encoded: EncodedCredential) -> Credential {
+        match encoded {
+            EncodedCredential::Member(token) => Credential::Member(token),
+            EncodedCredential::Plain(permission, until, tag) => {
+                Credential::Invitation(Invitation { permission, until, lineage: Lineage::default(), tag })
+            }
+            EncodedCredential::WithLineage(permission, until, tag, lineage) => {
+                Credential::Invitation(Invitation { permission, until, lineage, tag })
+            }
+        }
+    }
+}
+
 impl RoomToken {
-    /// Verifies a credential for this token's room at time `now`, and returns its permission.
+    /// Verifies a credential for this token's room at time `now`, and returns its permission. Only the relays know whether it is
+    /// revoked.
     pub fn permission_of(
         &self,
         shown: &Credential,
@@ -184,8 +274,8 @@ impl RoomToken {
         match shown {
             Credential::Member(token) if self.admits(token) => Ok(Permission::Manage),
             Credential::Member(_) => Err(Denial::Wrong),
-            Credential::Invitation(Invitation { permission, until, tag: theirs }) => {
-                let ours = tag(self, room, *permission, *until);
+            Credential::Invitation(Invitation { permission, until, lineage, tag: theirs }) => {
+                let ours = tag(self, room, *permission, *until, *lineage);
                 if !is_same(&ours, theirs) {
                     return Err(Denial::Wrong);
                 }
@@ -207,12 +297,20 @@ mod tests {
         RoomToken::member("correct horse")
     }
 
+    const PARENT: LinkId = LinkId([1; 5]);
+    const CHILD: LinkId = LinkId([2; 5]);
+
     fn all() -> impl Iterator<Item = Invitation> {
-        let ends = [None, Minute::from_text("20270131T1800Z"), Some(Minute::LAST)];
-        let of = move |permission| {
-            ends.map(|until| Invitation::new(&token(), &RoomName::default(), permission, until))
-        };
-        Permission::BY_ACCESS.into_iter().flat_map(of)
+        let derived = Lineage::root(PARENT).child(CHILD).unwrap();
+        let mut all = Vec::new();
+        for permission in Permission::BY_ACCESS {
+            for until in [None, Minute::from_text("20270131T1800Z"), Some(Minute::LAST)] {
+                for lineage in [Lineage::default(), Lineage::root(PARENT), Lineage::root(CHILD), derived] {
+                    all.push(Invitation::issue(&token(), &RoomName::default(), permission, until, lineage));
+                }
+            }
+        }
+        all.into_iter()
     }
 
     fn permission(invitation: Invitation, room: &str, now: Time) -> Result<Permission, Denial> {
@@ -252,6 +350,27 @@ mod tests {
     }
 
     #[test]
+    fn a_credential_survives_its_encoding_and_one_without_a_lineage_keeps_its_released_bytes() {
+        for invitation in all() {
+            let credential = Credential::Invitation(invitation.clone());
+            let bytes = base::codec::encode(0, &credential);
+            assert_eq!(base::codec::decode(0, &bytes, bytes.len()), Ok(credential));
+
+            let released = (1_u8, invitation.permission, invitation.until, invitation.tag);
+            assert_eq!(bytes == base::codec::encode(0, &released), invitation.lineage.is_empty());
+        }
+    }
+
+    #[test]
+    fn invitations_without_a_lineage_have_different_ids() {
+        let released: Vec<Validity> =
+            all().filter(|invitation| invitation.lineage.is_empty()).map(|it| it.validity()).collect();
+        let ids: std::collections::BTreeSet<LinkId> = released.iter().map(|link| link.id).collect();
+        assert_eq!(ids.len(), released.len());
+        assert!(released.iter().all(|link| link.lineage == Lineage::root(link.id)));
+    }
+
+    #[test]
     fn a_chosen_secret_is_not_taken_for_an_invitation() {
         let whole = Invitation::new(&token(), &RoomName::default(), Permission::View, None).to_string();
         let (_, key) = whole.split_once('.').unwrap();
@@ -268,6 +387,8 @@ mod tests {
             &format!("Watch.{key}"),
             &format!("join.{key}"),
             &format!("watch..{key}"),
+            &format!("watch.{PARENT}{key}"),
+            &format!("watch.é{key}"),
             key,
         ] {
             assert_eq!(Invitation::from_text(secret), None, "{secret}");

@@ -337,7 +337,8 @@ fn remedy_for(refusal: &Refusal) -> Remedy {
         | Refusal::WrongSecret
         | Refusal::OnlyWatches
         | Refusal::Expired { .. }
-        | Refusal::Blocked => Remedy::Invitation,
+        | Refusal::Blocked
+        | Refusal::Revoked => Remedy::Invitation,
         _ if refusal.is_for_old_nodes() => Remedy::NewPage,
         _ => Remedy::Unknown,
     }

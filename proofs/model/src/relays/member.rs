@@ -120,7 +120,7 @@ impl Node {
             }
         };
         let (node, attempt) = (node_id(self.number), Attempt::default());
-        Admitted { node, claim, profile: self.profile(), attempt, evidence: None }
+        Admitted { node, claim, profile: self.profile(), attempt, evidence: None, invitation: None }
     }
 
     pub fn profile(&self) -> Profile {

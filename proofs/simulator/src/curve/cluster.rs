@@ -159,6 +159,7 @@ impl Cluster {
             profile,
             attempt: Attempt { run: self.engine.now, number: 0 },
             evidence: None,
+            invitation: None,
         };
         let connection =
             self.broker.admit(&RoomName::default(), admitted, Socket(node, self.sockets.clone())).ok()?;

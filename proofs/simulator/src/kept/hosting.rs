@@ -196,7 +196,11 @@ impl Keeping<'_> {
         let attempt = keeper.attempt.advance();
         let link = MemberLink { outputs: kept.outputs.clone(), node, attempt };
         let broker = self.relays.all[keeper.machine].broker.as_mut()?;
-        match broker.admit(&keeper.room, Admitted { node, claim, profile, attempt, evidence: None }, link) {
+        match broker.admit(
+            &keeper.room,
+            Admitted { node, claim, profile, attempt, evidence: None, invitation: None },
+            link,
+        ) {
             Ok(connection) => keeper.connection = Some(connection),
             Err(refusal) => self.refused(node, &refusal),
         }

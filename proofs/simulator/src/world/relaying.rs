@@ -45,7 +45,7 @@ impl World {
         let client = self.relays.clients.get_mut(&node).ok_or(None)?;
         let (relay, attempt) =
             (client.relays.current().parse::<usize>().map_err(|_| None)?, client.attempt.advance());
-        let admitted = Admitted { node, claim, profile, attempt, evidence: None };
+        let admitted = Admitted { node, claim, profile, attempt, evidence: None, invitation: None };
         let admit = |world: &mut World| {
             let link = MemberLink { outputs: world.relays.outputs.clone(), node, attempt };
             let broker = world.relays.all[relay].broker.as_mut().ok_or(None)?;
@@ -188,6 +188,7 @@ impl World {
             Ok(RelayFrame::Challenge { .. } | RelayFrame::Refused(_)) => {
                 unreachable!("the broker sends neither")
             }
+            Ok(RelayFrame::Revoked(_)) => unreachable!("no simulated member has an HTTP API"),
         };
         if let Some(connection) = self.network.connection_of(to) {
             self.engine.plan(self.engine.now + NEWS_DELAY, Due::Notification { to, connection, news });

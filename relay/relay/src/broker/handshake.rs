@@ -57,7 +57,15 @@ impl Gate {
             return Err(Refusal::BadProof);
         }
         check_profile(&profile)?;
-        Ok(Admitted { node, claim: hello.claim, profile, attempt: hello.attempt, evidence: Some(evidence) })
+        let invitation = shown.and_then(Credential::validity);
+        Ok(Admitted {
+            node,
+            claim: hello.claim,
+            profile,
+            attempt: hello.attempt,
+            evidence: Some(evidence),
+            invitation,
+        })
     }
 }
 

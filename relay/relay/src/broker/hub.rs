@@ -1,10 +1,12 @@
 //! Shares the [`Broker`] among a relay's tasks: adds a lock, a timer, a mailbox for each connection, and the records on disk.
 
+mod links;
 mod liveness;
 mod peer;
 #[cfg(test)]
 mod tests;
 
+pub use links::{NotRevoked, RevokedLinks};
 pub use peer::PeerLink;
 
 use crate::broker::faults::{Chaos, Fate};
@@ -19,11 +21,13 @@ use liveness::LivenessChecks;
 use parking_lot::{Mutex, MutexGuard};
 use session::cutter::Cutter;
 use session::frames::{Class, ClientFrame, Frame, Refusal, RelayFrame};
+use session::lineage::LinkId;
+use std::collections::BTreeSet;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{Instant, timeout};
 use trace::room::Effect;
 
@@ -54,6 +58,8 @@ pub struct Hub {
     late: Arc<Semaphore>,
     /// Notified when a room may have been founded.
     changed: Notify,
+    /// A copy of the broker's revoked invitations, so that requests need not lock it.
+    revoked: watch::Sender<Option<BTreeSet<LinkId>>>,
     liveness: LivenessChecks,
     timeout_scale: TimeoutScale,
 }
@@ -84,8 +90,10 @@ impl Hub {
         let founding_delay = if is_known && records.are_empty() { FOUNDING_DELAY } else { Duration::ZERO };
         let config = Config { join, main_room, founding_delay, timeout_scale, ..Config::new(gate.relay) };
         let started = os::now();
+        let broker = Broker::new(config, records.records(), started);
         let hub = Arc::new(Hub {
-            broker: Mutex::new(Broker::new(config, records.records(), started)),
+            revoked: watch::Sender::new(Some(broker.revoked())),
+            broker: Mutex::new(broker),
             records: Mutex::new(records),
             is_failing: AtomicBool::new(false),
             is_saving: AtomicBool::new(false),
@@ -316,6 +324,7 @@ async fn keep_time(hub: Weak<Hub>, started: Time) {
         tokio::time::sleep(TICK).await;
         let Some(hub) = hub.upgrade() else { return };
         hub.broker().tick(started + since.elapsed());
+        hub.broker().expire_links(os::now());
         hub.save_soon();
     }
 }

@@ -1,9 +1,9 @@
 //! Keeps the broker's [`Records`] in small JSON files that are replaced atomically.
 //!
-//! Three of them list the clusters of the rooms, and a fourth the kept and the deleted rooms. A relay that is linked to others also
-//! writes `relays.json`, which has everything.
+//! Three of them list the clusters of the rooms, a fourth the kept and the deleted rooms, and a fifth the invitations. A relay that is
+//! linked to others also writes `relays.json`, which has everything but the invitations.
 
-use super::{Owner, Records, Stage};
+use super::{Owner, Records, RoomLinks, Stage};
 use crate::os;
 use base::ids::{ClusterId, RoomName};
 use serde::de::DeserializeOwned;
@@ -16,6 +16,7 @@ const KEPT_FILE: &str = "rooms.json";
 const IN_MEMORY_FILE: &str = "rooms-in-memory.json";
 const UNUSED_FILE: &str = "unused-clusters.json";
 const LISTING_FILE: &str = "kept-rooms.json";
+const LINKS_FILE: &str = "links.json";
 const MESH_FILE: &str = "relays.json";
 
 /// Takes up the space that is needed to record a room's deletion on a full disk.
@@ -32,6 +33,7 @@ pub struct RoomRecords {
     in_memory: Owners,
     unused: Vec<ClusterId>,
     listing: Listing,
+    links: BTreeMap<RoomName, RoomLinks>,
     mesh: Option<Records>,
 }
 
@@ -49,6 +51,9 @@ pub struct RoomRecordsError {
 }
 
 fn remedy(path: &Path) -> &'static str {
+    if path.ends_with(LINKS_FILE) {
+        return "delete it and start with --new-secret, because the revoked links would work again";
+    }
     // Without its votes, the relay must not return under the same key.
     match path.ends_with(MESH_FILE) {
         true => "delete the folder that it is in, and start with --join and the whole link of another relay",
@@ -64,6 +69,7 @@ impl RoomRecords {
             in_memory: read(directory.join(IN_MEMORY_FILE))?,
             unused: read(directory.join(UNUSED_FILE))?,
             listing: read(directory.join(LISTING_FILE))?,
+            links: read(directory.join(LINKS_FILE))?,
             mesh: read(directory.join(MESH_FILE))?,
         })
     }
@@ -92,7 +98,8 @@ impl RoomRecords {
             let owner = if self.listing.listed.contains(&room) { owner.listed() } else { owner };
             (room, owner)
         });
-        let mut records = self.mesh.clone().unwrap_or_else(|| Records::lone(owners, self.unused.clone()));
+        let records = self.mesh.clone().unwrap_or_else(|| Records::lone(owners, self.unused.clone()));
+        let mut records = records.with_links(self.links.clone());
         for room in &self.listing.deleted {
             records.delete(room);
         }
@@ -108,6 +115,8 @@ impl RoomRecords {
             Err(_) if fs::remove_file(&ballast).is_ok() => self.write_files(records)?,
             written => written?,
         }
+        // On a full disk, a guest that joins must neither use up the ballast nor hold up the decisions.
+        let _retried_by_the_next_write = self.write_links(records);
 
         if !is_deleting && !self.listing.listed.is_empty() && !ballast.exists() {
             let _retried_by_the_next_write =
@@ -116,13 +125,23 @@ impl RoomRecords {
         Ok(())
     }
 
+    fn write_links(&mut self, records: &Records) -> io::Result<()> {
+        replace(&self.directory, LINKS_FILE, &mut self.links, records.links().clone())
+    }
+
     /// Their order ensures that a crash in between loses no owner.
     fn write_files(&mut self, records: &Records) -> io::Result<()> {
         let owners = |stage| {
             let owners = records.owners().filter(|(_, owner)| owner.stage == stage);
             owners.map(|(room, owner)| (room.clone(), owner.cluster)).collect()
         };
-        let mesh = (self.is_of_mesh() || records.is_of_mesh()).then(|| records.clone());
+        let revoked = records.links().values().flat_map(RoomLinks::revoked);
+        if !revoked.eq(self.links.values().flat_map(RoomLinks::revoked)) {
+            self.write_links(records)?;
+        }
+
+        let mesh =
+            (self.is_of_mesh() || records.is_of_mesh()).then(|| records.clone().with_links(BTreeMap::new()));
         replace(&self.directory, MESH_FILE, &mut self.mesh, mesh)?;
         let listing =
             Listing { listed: records.listed().cloned().collect(), deleted: records.deleted().clone() };

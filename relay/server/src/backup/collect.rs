@@ -123,10 +123,17 @@ impl Collector {
             Some(kept) => self.take_rooms(kept).await?,
             None => Default::default(),
         };
+        let revoked_links =
+            kept.as_ref().map(|kept| kept.host.hub().export_revocations()).unwrap_or_default();
         let deleted_rooms =
             kept.map(|kept| kept.host.read(|rooms| rooms.index().deleted().clone())).unwrap_or_default();
-        let manifest =
-            Manifest { rooms, incomplete_rooms, deleted_rooms, ..self.take_cluster(node, first).await? };
+        let manifest = Manifest {
+            rooms,
+            incomplete_rooms,
+            deleted_rooms,
+            revoked_links,
+            ..self.take_cluster(node, first).await?
+        };
         let records = [self.writer.manifest(&manifest), self.writer.seal()];
         self.send(records.concat()).await
     }
@@ -280,6 +287,7 @@ pub fn manifest(cluster: Option<ClusterId>, index: Index, machine: &StateMachine
         rooms: Vec::new(),
         incomplete_rooms: Vec::new(),
         deleted_rooms: BTreeSet::new(),
+        revoked_links: Default::default(),
     }
 }
 

@@ -12,9 +12,10 @@ use bytes::{Bytes, BytesMut};
 use node::block::BlockRef;
 use node::state_machine::{Job, JobState, StateMachine};
 use raft::Index;
+use relay::broker::RoomLinks;
 use rooms::Label;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 const MAGIC: &[u8; 15] = b"wordraft backup";
 
@@ -54,6 +55,9 @@ pub struct Manifest {
     /// The rooms that had been deleted. Their links stay revoked after a restore.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub deleted_rooms: BTreeSet<RoomName>,
+    /// The invitations that had been revoked. They stay so after a restore.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub revoked_links: BTreeMap<RoomName, RoomLinks>,
 }
 
 /// Texts (by name) and job results with missing blocks.

@@ -117,6 +117,7 @@ impl Checked {
             labels.insert(room, label);
         }
         let main = self.main.found(&path.join(FIRST_NODE), &mut records)?;
+        files::write_revocations(path, &self.manifest.revoked_links).map_err(unwritable)?;
         files::write_index(path, &Index::restored(main, labels, self.manifest.deleted_rooms))
             .map_err(unwritable)?;
         Ok(main)
@@ -135,7 +136,9 @@ impl Section {
     /// Reads up to the room's manifest.
     fn check(records: &mut Records<'_>) -> Result<Section, RestoreError> {
         let (mut state, mut held) = (Vec::new(), BTreeSet::new());
-        let Manifest { cluster, index, missing, rooms, incomplete_rooms, deleted_rooms, .. } = loop {
+        let Manifest {
+            cluster, index, missing, rooms, incomplete_rooms, deleted_rooms, revoked_links, ..
+        } = loop {
             match records.next()? {
                 Some(Record::Block(hash, _)) => _ = held.insert(hash),
                 Some(Record::State(piece)) => state.extend_from_slice(&piece),
@@ -150,6 +153,7 @@ impl Section {
                     rooms,
                     incomplete_rooms,
                     deleted_rooms,
+                    revoked_links,
                     ..manifest(cluster, index, &machine)
                 };
                 return Ok(Section { manifest, machine, held });

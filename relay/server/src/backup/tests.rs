@@ -163,6 +163,7 @@ fn the_first_version_is_written_as_ever() {
         rooms: Vec::new(),
         incomplete_rooms: Vec::new(),
         deleted_rooms: Default::default(),
+        revoked_links: Default::default(),
         cluster: Some(ClusterId::from_bytes([1; 10])),
         index: Index::new(2),
         digest: "3".to_owned(),

@@ -16,6 +16,7 @@ use node::wire::session::Kind;
 use node::wire::session::{Profile, Refusal};
 use node::{Measures, Node, RequestId};
 use parking_lot::Mutex;
+use relay::broker::hub::RevokedLinks;
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -52,6 +53,7 @@ pub struct NodeHandle {
     pub(super) leaderless_since: watch::Receiver<Option<Instant>>,
     pub(super) profile: watch::Receiver<Profile>,
     pub(super) connection: watch::Receiver<Connection>,
+    pub(super) revoked: RevokedLinks,
     pub(super) disk: Arc<DiskMeter>,
     pub(super) end: watch::Receiver<Option<NodeEnd>>,
     /// The client to which changes are attributed. `None`: the node itself.
@@ -203,6 +205,11 @@ impl NodeHandle {
         self.connection.clone()
     }
 
+    /// The revoked links of its room. A relay tells them only to a node that has its own HTTP API.
+    pub(crate) fn revoked_links(&self) -> RevokedLinks {
+        self.revoked.clone()
+    }
+
     /// Prepares to stop by transferring leadership, if this node has it. Gives up after a short timeout.
     pub async fn leave(&self, returns: bool) {
         let time_max = if returns { self.timeout_scale.of(TRANSFER_TIMEOUT) } else { LEAVE_TIMEOUT };
@@ -297,6 +304,7 @@ impl NodeHandle {
             leaderless_since: watch::channel(None).1,
             profile: watch::channel(profile).1,
             connection: watch::channel(Connection::Connected).1,
+            revoked: RevokedLinks::default(),
             disk: Arc::default(),
             end,
             client: None,

@@ -138,6 +138,7 @@ impl Runner {
             leaderless_since: leaderless_since.subscribe(),
             profile: shown_profile,
             connection: transport.connection.clone(),
+            revoked: transport.revoked.clone(),
             disk: storage.meter.clone(),
             end,
             client: None,

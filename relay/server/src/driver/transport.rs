@@ -16,7 +16,7 @@ use node::wire::session::{
 };
 use parking_lot::Mutex;
 use relay::broker::Offered;
-use relay::broker::hub::Hub;
+use relay::broker::hub::{Hub, RevokedLinks};
 use relay::broker::mailbox::Mailbox;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -64,6 +64,7 @@ pub(super) struct Transport {
     events: mpsc::Receiver<TransportEvent>,
     link: Arc<Uplink>,
     pub connection: watch::Receiver<Connection>,
+    pub revoked: RevokedLinks,
     connected: bool,
     task: JoinHandle<()>,
 }
@@ -174,17 +175,28 @@ pub(super) fn start(
     });
     let (event_sender, events) = mpsc::channel(INBOUND_MAX);
     let (connection_sender, connection) = watch::channel(Connection::Connecting { trouble: None });
+    let (revoked_sender, revoked) = watch::channel(None);
     let connector = Connector {
         identity,
         folder,
         link: link.clone(),
         events: event_sender,
         connection: connection_sender,
+        revoked: revoked_sender,
         was_admitted: false,
         timeout_scale,
     };
     let task = tokio::spawn(connector.run(way));
-    Transport { room, timeout_scale, events, link, connection, connected: false, task }
+    Transport {
+        room,
+        timeout_scale,
+        events,
+        link,
+        connection,
+        revoked: RevokedLinks(revoked),
+        connected: false,
+        task,
+    }
 }
 
 impl Transport {

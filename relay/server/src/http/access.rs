@@ -2,7 +2,7 @@
 
 use super::client::Client;
 use super::error::{ApiError, ApiResult};
-use super::{AppState, Shared, origin, redirect};
+use super::{AppState, LinkEnd, Shared, origin, redirect};
 use crate::driver::NodeHandle;
 use crate::quotas::{self, Contributor, UploadPermit};
 use crate::room_host::RoomError;
@@ -11,12 +11,11 @@ use axum::extract::{ConnectInfo, FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
 use axum::http::{Extensions, HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use base::ids::{NodeId, RoomName};
-use base::time::Time;
 use catalogue::Rights;
 use node::state_machine::{Author, Job, JobState};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::{Credential, Denial, Permission};
-use node::wire::minute::Minute;
+use node::wire::lineage::Validity;
 use relay::os;
 use rooms::{Purpose, Status, Unserved};
 use std::collections::HashMap;
@@ -348,12 +347,9 @@ pub(super) fn bearer(given: &HeaderValue) -> Option<&str> {
     scheme.eq_ignore_ascii_case("Bearer").then(|| credential.trim_start_matches(' '))
 }
 
-/// When the invitation in this `Authorization` header expires.
-pub fn link_expiry(given: &HeaderValue) -> Option<Time> {
-    match credential(given)? {
-        Credential::Member(_) => None,
-        Credential::Invitation(invitation) => invitation.until().map(Minute::time),
-    }
+/// Returns the validity of the invitation in the `Authorization` header, if there is one. This does not verify it.
+pub fn validity(headers: &HeaderMap) -> Option<Validity> {
+    credential(headers.get(header::AUTHORIZATION)?)?.validity()
 }
 
 /// The credential's permission, if it suffices for the route.
@@ -363,20 +359,32 @@ fn check_permission(
     room: &RoomName,
     scope: &Scope,
 ) -> ApiResult<Permission> {
-    match token.permission_of(shown, room, os::now()) {
+    let verified = token.permission_of(shown, room, os::now());
+    if verified.is_ok()
+        && let Some(link) = shown.validity()
+    {
+        check_not_revoked(link, scope)?;
+    }
+    match verified {
         Ok(permission) if permission >= scope.required => Ok(permission),
         Ok(Permission::View) => Err(view_only("this link is view-only")),
         Ok(Permission::Read) => Err(view_only("this link is read-only")),
         Ok(_) => {
             Err(not_permitted("this link is for contributing: only those who manage the room may do this"))
         }
-        Err(Denial::Expired(until)) => {
-            let message = format!("this link expired on {}", until.in_words());
-            Err(ApiError::new(StatusCode::FORBIDDEN, "expired", message)
-                .hint("ask the person who sent it for a new one"))
-        }
+        Err(Denial::Expired(until)) => Err(LinkEnd::Expired(until).into()),
         Err(Denial::Wrong) => Err(wrong_secret()),
     }
+}
+
+fn check_not_revoked(link: Validity, state: &AppState) -> ApiResult<()> {
+    let revoked = state.revoked_links();
+    if !revoked.are_known() {
+        let message = "this server has yet to hear from a relay which links are revoked";
+        let error = ApiError::new(StatusCode::SERVICE_UNAVAILABLE, code::NOT_READY, message);
+        return Err(error.hint("try again in a moment, or use the address of a relay"));
+    }
+    if revoked.include(link.lineage) { Err(LinkEnd::Revoked.into()) } else { Ok(()) }
 }
 
 pub(super) fn not_permitted(message: &str) -> ApiError {

@@ -7,7 +7,7 @@ use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
 use super::room_problems::{self, Audience};
-use super::{Shared, relays};
+use super::{Shared, relays, revocation};
 use crate::api::{ClusterView, LinkList, MemberList, PolicyChange, RelayView, Transfer};
 use crate::backup::{Backup, collect};
 use crate::driver::{NodeEnd, NodeHandle};
@@ -19,6 +19,7 @@ use axum::response::{IntoResponse as _, Response};
 use base::ids::NodeId;
 use futures_util::StreamExt as _;
 use node::api::{Problem, ProblemCode};
+use node::state_machine::MemberPolicy;
 use node::wire::session::{Eligibility, Refusal};
 use relay::entrance::{Entrance, Origin};
 use serde::Deserialize;
@@ -151,21 +152,23 @@ pub async fn pardon(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> Ap
 /// Set whether a member votes, or block it
 ///
 /// `voter`: it votes as soon as it has caught up, in preference to others of its kind. `non_voter`: it never votes.
-/// `blocked`: it is removed and cannot reconnect. `null` (the default): the leader decides.
+/// `blocked`: it is removed, and the invitation with which it has joined is revoked. `null` (the default): the leader decides.
 #[utoipa::path(
     put, path = "/cluster/members/{node}/policy", tag = "cluster", operation_id = "set_member_policy",
     params(("node" = NodeId, Path, description = "The member's id")),
     request_body = PolicyChange,
     responses(
         (status = 204, description = "The policy is set"),
-        (status = 409, description = "`conflict`: a member cannot block itself"),
+        (status = 409, description = "`conflict`: a member cannot block itself, or its invitation cannot be revoked"),
         (status = 413, description = "`too_large`"),
+        (status = 507, description = "`storage_full`"),
     ),
 )]
 pub async fn set_policy(
     access: Access,
     Id(node): Id<NodeId>,
     _: NoParameters,
+    State(state): State<Shared>,
     Buffered(body): Buffered<Json<PolicyChange>>,
 ) -> ApiResult<StatusCode> {
     let hint = r#"send {"policy":"blocked"} with Content-Type: application/json; others are "voter", "non_voter" and null"#;
@@ -181,8 +184,27 @@ pub async fn set_policy(
             ApiError::conflict("this member keeps the room for a relay").hint("choose another member")
         );
     }
+
+    let blocks = policy == Some(MemberPolicy::Blocked);
+    if blocks && state.hub.is_none() && state.token.is_some() {
+        check_has_secret(&access, node).await?;
+    }
     access.node.set_policy(node, policy).await?;
+    if blocks && let Some(hub) = &state.hub {
+        revocation::revoke_link_of(hub, &access.room, node).await?;
+    }
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Only a relay can revoke an invitation, so another server must not block a member that may have one.
+async fn check_has_secret(access: &Access, node: NodeId) -> ApiResult<()> {
+    let view = access.node.cluster().await?;
+    let member = view.members.iter().find(|member| member.node == node);
+    if member.is_some_and(|member| member.eligibility > Some(Eligibility::Never)) {
+        return Ok(());
+    }
+    let message = "this server is a node, and cannot revoke the member's invitation";
+    Err(ApiError::conflict(message).hint("use the link of a relay"))
 }
 
 /// Remove a member that will not return

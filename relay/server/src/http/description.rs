@@ -33,7 +33,7 @@ const REFUSALS: [(u16, &str); 9] = [
     (401, "`secret_needed`: the room requires its secret"),
     (
         403,
-        "`wrong_secret`; `only_watches` or `expired`: the link is view-only or has expired; `wrong_origin`: a cross-site request; `behind_proxy`: this server accepts only local requests",
+        "`wrong_secret`; `only_watches`, `expired` or `revoked`: the link is view-only, has expired or was revoked; `wrong_origin`: a cross-site request; `behind_proxy`: this server accepts only local requests",
     ),
     (404, "`not_found`; `room_deleted`"),
     (408, "`timeout`: the request stopped arriving"),

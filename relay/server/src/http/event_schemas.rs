@@ -134,6 +134,6 @@ pub struct WatchPosition {
 pub struct WatchEnd {
     /// Resume the watch after this version.
     pub version: Version,
-    /// Such as `too_slow`, `no_quorum`, `stopping`, `link_expired` or `busy`. Later releases may add others.
+    /// Such as `too_slow`, `no_quorum`, `stopping`, `link_expired`, `link_revoked` or `busy`. Later releases may add others.
     pub reason: String,
 }

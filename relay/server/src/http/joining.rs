@@ -1,7 +1,7 @@
 //! Routes by which others get into a room: invitations and join codes.
 
 use super::Shared;
-use super::access::{Permit, link_expiry, shown, source};
+use super::access::{Permit, not_permitted, shown, source, validity};
 use super::body::{Buffered, json};
 use super::error::{ApiError, ApiResult};
 use super::query::{NoParameters, Query};
@@ -16,6 +16,7 @@ use axum::response::IntoResponse;
 use base::ids::{Hash, RoomName};
 use base::time::Time;
 use node::wire::invitation::{Invitation, Permission};
+use node::wire::lineage::{Lineage, LinkId};
 use node::wire::minute::Minute;
 use relay::os;
 use rooms::{Door, normalised_code};
@@ -36,7 +37,17 @@ pub struct Lifetime {
 }
 
 pub(super) fn expiry(headers: &HeaderMap) -> Option<Time> {
-    link_expiry(headers.get(header::AUTHORIZATION)?)
+    validity(headers)?.until.map(Minute::time)
+}
+
+/// The lineage of the link that asks.
+fn lineage(headers: &HeaderMap) -> Lineage {
+    validity(headers).map(|link| link.lineage).unwrap_or_default()
+}
+
+/// Returns the lineage of a new invitation, which has a random id.
+fn derived_from(parent: Lineage) -> ApiResult<Lineage> {
+    parent.child(LinkId(os::random_bytes())).map_err(|error| not_permitted(&error.to_string()))
 }
 
 pub(super) fn uncached(answer: impl Serialize) -> impl IntoResponse {
@@ -45,7 +56,8 @@ pub(super) fn uncached(answer: impl Serialize) -> impl IntoResponse {
 
 /// Make invitations to this room
 ///
-/// One for each permission that the link has. None lasts longer than the link, or opens another room.
+/// One for each permission that the link has. Each is new, and can be revoked without the others. None lasts longer than the link,
+/// or opens another room.
 #[utoipa::path(
     get, path = "/invitations", tag = "rooms", operation_id = "list_invitations", params(Lifetime),
     responses((status = 200, body = InvitationList)),
@@ -62,20 +74,28 @@ pub async fn invitations(
     let until = wanted.into_iter().chain(until).chain(expiry(&headers)).min().and_then(Minute::from_time);
     let own = shown(&headers)?.permission();
     let permissions = Permission::BY_ACCESS.into_iter().filter(|permission| *permission <= own);
-    let invitations =
-        permissions.map(|permission| Invitation::new(token, &room, permission, until).to_string());
-    Ok(uncached(InvitationList { invitations: invitations.collect() }))
+    let mut invitations = Vec::new();
+    for permission in permissions {
+        let lineage = derived_from(lineage(&headers))?;
+        invitations.push(Invitation::issue(token, &room, permission, until, lineage).to_string());
+    }
+    Ok(uncached(InvitationList { invitations }))
+}
+
+/// A door closes when the link that has opened it is revoked.
+fn is_open(state: &Shared, door: Door) -> bool {
+    door.open_until(os::now()).is_some() && !state.revoked_links().include(door.opened_by())
 }
 
 /// Whether the door is open, and its code gives no invitation that outlasts the link that asks.
-fn is_open_to(door: Door, headers: &HeaderMap) -> bool {
-    door.open_until(os::now()).is_some() && !door.outlasts(expiry(headers))
+fn is_open_to(state: &Shared, door: Door, headers: &HeaderMap) -> bool {
+    is_open(state, door) && !door.outlasts(expiry(headers))
 }
 
 /// The room's door, if it is open to the link that asks.
 pub(super) fn open_door(state: &Shared, room: &RoomName, headers: &HeaderMap) -> Option<Door> {
     let door = state.rooms.as_ref()?.read(|rooms| rooms.index().doors().get(room).copied());
-    door.filter(|door| is_open_to(*door, headers))
+    door.filter(|door| is_open_to(state, *door, headers))
 }
 
 fn current_code(state: &Shared, room: &RoomName, headers: &HeaderMap) -> ApiResult<JoinCode> {
@@ -115,9 +135,11 @@ pub async fn open(
     State(state): State<Shared>,
     headers: HeaderMap,
 ) -> ApiResult<Json<JoinCode>> {
+    // A code is of no use if this link can have no descendants.
+    derived_from(lineage(&headers))?;
     kept(&state)?.change_door(&room, |door| {
-        let is_open = door.is_some_and(|door| is_open_to(door, &headers));
-        (!is_open).then(|| Door::opened(door, expiry(&headers), os::now()))
+        let is_open = door.is_some_and(|door| is_open_to(&state, door, &headers));
+        (!is_open).then(|| Door::opened(door, validity(&headers), os::now()))
     })?;
     current_code(&state, &room, &headers).map(Json)
 }
@@ -140,7 +162,7 @@ pub async fn close(
 
 /// Exchange a join code for an invitation
 ///
-/// The code of a round gives that round's token instead. All relays together check 100 codes a second. Further requests wait.
+/// Each use gives a new invitation. The code of a round gives that round's token instead. All relays together check 100 codes a second. Further requests wait.
 #[utoipa::path(
     post, path = "/api/v1/join", tag = "rooms", operation_id = "join_room", request_body = JoinRequest,
     responses(
@@ -168,11 +190,12 @@ pub async fn join(
     // The time that it takes to compare hashes says nothing about the codes.
     let is_it = |own: String| Hash::of(own.as_bytes()) == Hash::of(code.as_bytes());
     let doors = rooms.read(|rooms| rooms.index().doors().clone());
-    for (room, door) in doors.into_iter().filter(|(_, door)| door.open_until(os::now()).is_some()) {
+    for (room, door) in doors.into_iter().filter(|(_, door)| is_open(&state, *door)) {
         let joined = Joined { room: room.to_string(), ..Joined::default() };
         if door.code(token, &room, os::now()).is_some_and(is_it) {
+            let lineage = derived_from(door.opened_by())?;
             let invitation =
-                |token| Invitation::new(token, &room, Permission::Contribute, door.links_until());
+                |token| Invitation::issue(token, &room, Permission::Contribute, door.links_until(), lineage);
             return Ok(Json(Joined {
                 invitation: token.map(|token| invitation(token).to_string()),
                 ..joined

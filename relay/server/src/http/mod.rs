@@ -41,6 +41,7 @@ mod project;
 mod query;
 mod redirect;
 mod relays;
+mod revocation;
 mod room_problems;
 mod rooms;
 mod rounds;
@@ -87,6 +88,7 @@ pub use faults::FaultList;
 pub use idempotency::IdempotencyKey;
 pub(crate) use kv::watch::Delivered;
 pub use kv::{CHANGED_BY_HEADER, TTL_HEADER};
+pub(crate) use revocation::LinkEnd;
 pub use uploads::OpenUploads;
 
 /// State shared by all routes.
@@ -134,6 +136,8 @@ fn described(state: &AppState) -> Described {
         .of_room(Manage, routes!(rooms::remove))
         .of_room_with_lists(Manage, routes!(rooms::download))
         .of_room(View, routes!(joining::invitations))
+        .of_room(Manage, routes!(revocation::revoke))
+        .of_room(Manage, routes!(revocation::show_link))
         .of_room(Manage, routes!(joining::code, joining::open, joining::close))
         .of_room(Manage, routes!(rounds::list, rounds::open))
         .of_room(Manage, routes!(rounds::change))

@@ -3,7 +3,7 @@
 use super::error::{ApiError, ApiResult};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode, Version, header};
 use node::wire::host::{HOST_HEADER, is_loopback};
-use relay::broker::hub::Hub;
+use relay::broker::hub::{Hub, RevokedLinks};
 pub use relay::entrance::{ParsePublicUrlError, PublicUrl};
 use std::sync::Arc;
 
@@ -18,6 +18,8 @@ pub struct Admission {
     pub public_url: Option<PublicUrl>,
     /// Knows the other relays, if this is one.
     pub hub: Option<Arc<Hub>>,
+    /// The event streams of these links are ended.
+    pub revoked: RevokedLinks,
 }
 
 impl Admission {
@@ -106,7 +108,11 @@ mod tests {
     use super::*;
 
     fn with_secret(public_url: Option<&str>) -> Admission {
-        Admission { has_secret: true, public_url: public_url.map(|url| url.parse().unwrap()), hub: None }
+        Admission {
+            has_secret: true,
+            public_url: public_url.map(|url| url.parse().unwrap()),
+            ..Admission::default()
+        }
     }
 
     #[track_caller]

@@ -24,6 +24,8 @@ pub(super) struct Details {
     /// That key, encrypted with the room's secret.
     authority_key: Option<String>,
     revoked: BTreeSet<Hash>,
+    /// It can decode the messages about invitations. A relay of release 0.5.0 omits this.
+    takes_links: bool,
     /// Only `node_stopped` and `unsafe_setting`: a relay ignores the whole message if it has an unknown code.
     problems: Vec<Problem>,
     rooms: Box<Report>,
@@ -48,6 +50,7 @@ impl Details {
             machine: options.machine,
             authority: authority.map(|authority| authority.fingerprint().to_string()),
             revoked: options.secrets.revoked(),
+            takes_links: true,
             ..Details::default()
         }
     }
@@ -56,6 +59,10 @@ impl Details {
 impl Peer {
     pub fn new(relay: RelayId, has_same_secret: bool, is_encrypted: bool) -> Peer {
         Peer { relay, has_same_secret, is_encrypted, details: Mutex::default(), sent: Box::default() }
+    }
+
+    pub fn takes_links(&self) -> bool {
+        self.details.lock().as_ref().is_some_and(|details| details.takes_links)
     }
 
     pub fn problems(&self) -> Vec<Problem> {

@@ -126,6 +126,9 @@ async fn read(incoming: &mut Incoming, link: &PeerLink, mesh: &Mesh, peer: &Peer
             Payload::Binary(bytes) => bytes,
             Payload::Text(details) => {
                 mesh.receive_details(peer, &details);
+                if peer.takes_links() {
+                    link.share_links();
+                }
                 continue;
             }
         };

@@ -3,6 +3,7 @@
 use super::LOG;
 use crate::driver::DataDirectory;
 use base::ids::RoomName;
+use relay::broker::RoomLinks;
 use relay::os;
 use rooms::{Folder, Index};
 use std::collections::BTreeMap;
@@ -15,6 +16,9 @@ pub const FOLDER: &str = "rooms";
 /// A room's id has no dot, so this is not the folder of one.
 const INDEX_FILE: &str = "index.json";
 
+/// The invitations that were revoked when the backup was made from which this folder was restored.
+const REVOCATIONS_FILE: &str = "revoked-links.json";
+
 const ID_WORDS_BYTES_MAX: usize = 24;
 
 pub fn of_room(data: &Path, room: &RoomName) -> PathBuf {
@@ -23,6 +27,10 @@ pub fn of_room(data: &Path, room: &RoomName) -> PathBuf {
 
 pub fn of_index(data: &Path) -> PathBuf {
     data.join(FOLDER).join(INDEX_FILE)
+}
+
+pub fn of_revocations(data: &Path) -> PathBuf {
+    data.join(FOLDER).join(REVOCATIONS_FILE)
 }
 
 /// Has one folder for each running observer.
@@ -42,6 +50,19 @@ pub fn write_index(data: &Path, index: &Index) -> io::Result<()> {
     }
     os::make_folders(&folder)?;
     os::replace_file(&folder, INDEX_FILE, &serde_json::to_vec(index)?)
+}
+
+pub fn read_revocations(data: &Path) -> io::Result<BTreeMap<RoomName, RoomLinks>> {
+    Ok(os::read_json(&of_revocations(data))?.unwrap_or_default())
+}
+
+pub fn write_revocations(data: &Path, rooms: &BTreeMap<RoomName, RoomLinks>) -> io::Result<()> {
+    if rooms.is_empty() {
+        return Ok(());
+    }
+    let folder = data.join(FOLDER);
+    os::make_folders(&folder)?;
+    os::replace_file(&folder, REVOCATIONS_FILE, &serde_json::to_vec(rooms)?)
 }
 
 pub fn folders(data: &Path) -> io::Result<BTreeMap<RoomName, Folder>> {

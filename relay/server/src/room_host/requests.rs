@@ -6,6 +6,7 @@ use crate::long_work;
 use base::ids::RoomName;
 use base::limits;
 use node::wire::session::{Eligibility, Refusal};
+use relay::broker::hub::Hub;
 use relay::broker::{Admitted, Listing};
 use rooms::{DELETION_TIME_MAX, Door, Input, NotCreated, Purpose, Rooms, Status, Unserved};
 use std::io;
@@ -59,6 +60,10 @@ impl Drop for Lease {
 }
 
 impl RoomHost {
+    pub fn hub(&self) -> &Hub {
+        &self.hub
+    }
+
     fn lease(self: &Arc<Self>, room: &RoomName, purpose: Purpose) -> Lease {
         self.handle(Input::Hold(room.clone(), purpose));
         Lease { host: self.clone(), room: room.clone(), purpose }

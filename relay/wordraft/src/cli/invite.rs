@@ -1,24 +1,27 @@
-//! `wordraft link`: creates invitation links, and draws them as QR codes.
+//! `wordraft link`: creates and revokes invitation links, and draws them as QR codes.
 
 use super::client;
 use super::failure::Failure;
 use super::link::Link;
 use super::output::Output;
 use super::{Global, time};
-use api::InvitationList;
-use api::client::Request;
+use api::client::{Method, Request};
+use api::{InvitationList, ROOMS_PATH, Revocation, RoomView};
 use node::wire::fragment::{Fragment, Pass};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::{Invitation, Permission};
+use node::wire::lineage::{Lineage, LinkId};
 use node::wire::minute::Minute;
 use qrcode::render::unicode::Dense1x2;
 use qrcode::{EcLevel, QrCode};
 use serde_json::json;
 use server::api::LinkList;
+use wordraft_relay::os::random_bytes;
 
-/// Print a link for others to join
+/// Print a link for others to join, or revoke one
 ///
-/// Without options, the link has the room's secret and gives full access. To revoke all links, start the relay with --new-secret.
+/// Without options, the link gives full access. For a kept room, it opens only that room. Otherwise it has the relay's secret, if
+/// your own link has that. To revoke all links, start the relay with --new-secret.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     /// A view-only link: shows the cluster and word counts, but no texts or keys
@@ -39,10 +42,17 @@ pub struct Arguments {
     /// One link with all relays, for --relay, WORDRAFT_RELAY and --join. Browsers cannot open it
     #[arg(long, conflicts_with = "qr")]
     all: bool,
+    /// Revoke this link and all that were made from it, and disconnect their holders
+    #[arg(long, value_name = "LINK", conflicts_with_all = ["watch", "contribute", "read", "until", "qr", "all"])]
+    revoke: Option<String>,
 }
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    let Arguments { watch, contribute, read, until, qr, all } = arguments;
+    let Arguments { watch, contribute, read, until, qr, all, revoke } = arguments;
+    if let Some(link) = revoke {
+        return revoke_link(&global.relay, &link, output).await;
+    }
+
     let permission = match (watch, contribute) {
         (true, _) => Permission::View,
         (_, true) => Permission::Contribute,
@@ -85,12 +95,13 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 /// Derives an invitation from the secret locally. Without the secret, only the relay can make one.
 async fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Result<Option<Pass>, Failure> {
     let given = link.pass();
-    if permission == Permission::Manage && until.is_none() {
-        return Ok(given.cloned());
-    }
+    let is_unrestricted = permission == Permission::Manage && until.is_none();
     match given {
+        // Servers need the secret to vote. In a kept room they never do, and the secret would open all other rooms.
+        Some(Pass::Secret(_)) | None if is_unrestricted && !is_kept(link).await? => Ok(given.cloned()),
         Some(Pass::Secret(secret)) => {
-            let invitation = Invitation::new(&RoomToken::member(secret), link.room(), permission, until);
+            let lineage = Lineage::root(LinkId(random_bytes()));
+            let invitation = Invitation::issue(&RoomToken::member(secret), link.room(), permission, until, lineage);
             Ok(Some(Pass::Invitation(invitation)))
         }
         Some(Pass::Invitation(own)) if own.permission() == Permission::Manage => {
@@ -98,16 +109,47 @@ async fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Res
                 let message = format!("this link expires on {}, and cannot create one that lasts longer", limit.in_words());
                 return Err(Failure::not_allowed(message).hint("choose an earlier time with --until"));
             }
-            let query = until.map(|until| format!("?until={}", until.time().as_millis() / 1000)).unwrap_or_default();
-            let InvitationList { invitations } = client::of(link)?.get(&format!("invitations{query}")).await?;
-            let mut passes = invitations.iter().filter_map(|invitation| Pass::parse(invitation));
-            Ok(passes.find(|pass| pass.credential().permission() == permission))
+            ask_relay(link, permission, until).await
         }
+        Some(Pass::Invitation(_)) if is_unrestricted => Ok(given.cloned()),
         Some(Pass::Invitation(_)) => Err(Failure::not_allowed("only a link that manages the room can create other links")
             .hint("ask a person who has the room's secret, or such a link")),
+        None if is_unrestricted => ask_relay(link, permission, until).await,
         None => Err(Failure::usage("this room has no secret, so there are no such links")
             .hint("use the complete link with --relay, or --secret-file. Relays on a public address always have a secret")),
     }
+}
+
+async fn is_kept(link: &Link) -> Result<bool, Failure> {
+    let room: RoomView = client::of(link)?.get(&format!("{ROOMS_PATH}/{}", link.room())).await?;
+    Ok(room.kept.is_some())
+}
+
+/// Returns `None` if the relay has no secret.
+async fn ask_relay(
+    link: &Link,
+    permission: Permission,
+    until: Option<Minute>,
+) -> Result<Option<Pass>, Failure> {
+    let query = until.map(|until| format!("?until={}", until.time().as_millis() / 1000)).unwrap_or_default();
+    let InvitationList { invitations } = client::of(link)?.get(&format!("invitations{query}")).await?;
+    let mut passes = invitations.iter().filter_map(|invitation| Pass::parse(invitation));
+    Ok(passes.find(|pass| pass.credential().permission() == permission))
+}
+
+async fn revoke_link(own: &Link, revoked: &str, output: &mut Output) -> Result<(), Failure> {
+    let invitation = Invitation::in_link(revoked).ok_or_else(|| {
+        Failure::usage("this link has no invitation")
+            .hint("give the whole link, with the part after #. To revoke the secret, start the relay with --new-secret")
+    })?;
+
+    // A whole link names its room. Its host is ignored, because the user's own token must go to no other.
+    let whole = revoked.parse::<Link>().ok().filter(|link| link.pass().is_some());
+    let room = whole.as_ref().unwrap_or(own).room();
+    let request =
+        Request::new(Method::POST, "revocations").json(&Revocation { invitation: invitation.to_string() });
+    client::of(&own.to_room(room.clone()))?.send(request).await?;
+    output.json_if_wanted(json!({"room": room, "revoked": invitation.validity().id}))
 }
 
 /// Black on white in any terminal theme: some phones cannot read inverted codes.

@@ -162,7 +162,8 @@ fn ended(end: &NodeEnd, folder: &Path) -> Failure {
             | Refusal::BadProof
             | Refusal::OnlyWatches
             | Refusal::Expired { .. }
-            | Refusal::Blocked,
+            | Refusal::Blocked
+            | Refusal::Revoked,
         ) => Kind::NotAllowed,
         NodeEnd::Refused(
             Refusal::OtherCluster { .. } | Refusal::NotLost { .. } | Refusal::AlreadyConnected,

@@ -1,12 +1,13 @@
 //! `wordraft status`, `members` and `leader`.
 
-use super::client;
+use super::client::{self, Client};
 use super::failure::{Failure, Kind};
 use super::output::{Output, printable};
 use super::size::{show, thousands};
 use super::text_table::{self, left, or_dash, right};
-use super::{Global, relays, safety, time};
+use super::{Global, recover, relays, safety, time};
 use api::client::{Method, Request};
+use api::{MemberLink, code};
 use base::ids::NodeId;
 use node::api::{BlockedView, Problem, RoleView};
 use node::state_machine::MemberPolicy;
@@ -15,6 +16,7 @@ use server::api::{
 };
 use server::service::some_of;
 use std::collections::BTreeMap;
+use std::io::{self, IsTerminal as _};
 
 /// Show the cluster's members, leader and replication progress
 #[derive(Debug, clap::Args)]
@@ -44,6 +46,9 @@ enum MembersCommand {
         member: String,
         /// Whether the member votes
         policy: PolicyArgument,
+        /// Do not ask before revoking a link that other members share
+        #[arg(long)]
+        yes: bool,
     },
     /// Remove an offline member. Use `set MEMBER blocked` for a connected one
     #[command(visible_alias = "rm", alias = "delete")]
@@ -64,7 +69,7 @@ enum PolicyArgument {
     Voter,
     /// Never votes
     NonVoter,
-    /// Is removed and cannot reconnect
+    /// Is removed, and the invitation with which it joined is revoked
     Blocked,
     /// The leader decides whether it votes (default)
     Auto,
@@ -135,7 +140,7 @@ pub async fn members(
             }
             output.json_if_wanted(serde_json::json!({"removed": node}))
         }
-        MembersCommand::Set { member, policy } => {
+        MembersCommand::Set { member, policy, yes } => {
             let node = id_of(&view, &member)?;
             let policy = match policy {
                 PolicyArgument::Voter => Some(MemberPolicy::Voter),
@@ -143,6 +148,9 @@ pub async fn members(
                 PolicyArgument::Blocked => Some(MemberPolicy::Blocked),
                 PolicyArgument::Auto => None,
             };
+            if policy == Some(MemberPolicy::Blocked) {
+                confirm_block(&client, node, &member, yes).await?;
+            }
             let request = Request::new(Method::PUT, format!("cluster/members/{node}/policy"));
             client.send(request.json(&PolicyChange { policy })).await?;
             if matches!(policy, Some(MemberPolicy::NonVoter | MemberPolicy::Blocked)) {
@@ -156,6 +164,26 @@ pub async fn members(
             output.json_if_wanted(serde_json::json!({"pardoned": node}))
         }
     }
+}
+
+/// Names the others who lose their access with this member. A terminal then asks, but a script must not leave the member in.
+async fn confirm_block(client: &Client, node: NodeId, name: &str, yes: bool) -> Result<(), Failure> {
+    let link: MemberLink = match client.get(&format!("cluster/members/{node}/link")).await {
+        Ok(link) => link,
+        // A node with its own API revokes no link, and refuses to block a member that has one.
+        Err(error) if error.is(code::NOT_FOUND) => return Ok(()),
+        Err(error) => return Err(error.into()),
+    };
+    if !link.invited {
+        print_message!(
+            "wordraft: {} has no invitation to revoke. If it has the secret, it can return as a new member until you change that",
+            printable(name)
+        );
+    }
+
+    let Some(warning) = link.warning(name) else { return Ok(()) };
+    print_message!("{}", printable(&warning));
+    if yes || !io::stdin().is_terminal() { Ok(()) } else { recover::confirm() }
 }
 
 pub async fn leader(global: &Global, arguments: LeaderArguments, output: &mut Output) -> Result<(), Failure> {

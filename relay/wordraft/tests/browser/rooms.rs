@@ -9,7 +9,7 @@ use std::time::Instant;
 use testkit::cluster::TIMEOUT;
 use testkit::machine::{self, Machine, SECRET, start_all};
 use testkit::network::{Network, is_inside, run_inside};
-use testkit::{Browser, Http, Tab};
+use testkit::{Browser, Http, Tab, TestNode};
 
 const PUPILS: [&str; 6] = ["Ana", "Ben", "Çelik", "<b>Dara", "Eli", "Fen"];
 
@@ -252,6 +252,80 @@ async fn my_rooms_opens_downloads_and_deletes_and_only_the_last_copy_asks() {
     next_week.run("window.confirm = () => true").await;
     next_week.click("#my-rooms .delete").await;
     says(&next_week, "#refused", "This room was deleted").await;
+}
+
+/// Clicks *Remove* in a row of the teacher's table of members.
+async fn remove(teacher: &Tab, row: &str) {
+    let button = format!("#members {row} button[aria-label^=Remove]");
+    teacher.until(&format!("document.querySelector({button:?})"), TIMEOUT).await;
+    teacher.run(&format!("document.querySelector({button:?}).click()")).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_removed_phone_stays_out_after_a_reload_and_its_classmate_stays_in() {
+    let [mut relay] = start_all([Machine::local()]).await;
+    let browser = Browser::start().await;
+    let teacher = new_room(&browser, &relay).await;
+    let address = project(&teacher).await;
+    // Like a phone over plain HTTP, this browser has no disk, and so is a new member after each reload.
+    let phone = Browser::start_without_disk().await;
+    let stranger = join(&phone, &address, "Stranger").await;
+    let node = stranger.joined().await;
+    let pupil = join(&browser, &address, "Ana").await;
+    pupil.joined().await;
+    teacher.click("#door").await;
+    teacher.element("#closed").await;
+    teacher.click("#projector .title button").await;
+
+    teacher.load_cluster_view().await;
+    remove(&teacher, &format!("tr[data-node='{node}']")).await;
+    stranger.element("#refused").await;
+    // The relay revokes the link just after it has blocked the member.
+    let is_logged = |line: &str| line.contains("link revoked").then_some(());
+    relay.process().logged("the revocation", is_logged).await;
+    stranger.reload().await;
+    says(&stranger, "#refused", "revoked this link").await;
+
+    paste(&pupil, "La playa").await;
+    says(&pupil, "#arrival", "Ana").await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn the_page_revokes_a_link_and_names_those_who_share_one() {
+    let [relay] = start_all([Machine::local()]).await;
+    let browser = Browser::start().await;
+    let teacher = new_room(&browser, &relay).await;
+    teacher.joined().await;
+    let links = invitations(&teacher).await;
+    let viewer = browser.open(&links[1]).await;
+    says(&viewer, ".top .room", "Español 7b").await;
+    let mut guests = ["Ben", "Eli"].map(|name| TestNode::start(&links[0], name));
+
+    for control in ["#invite > summary", "#more-links > summary"] {
+        teacher.click(control).await;
+    }
+    teacher.type_into("#revoked-link", &format!("{}\u{e007}", links[1])).await;
+    says(&teacher, "#revoke", "The link is revoked").await;
+    says(&viewer, "#refused", "revoked this link").await;
+    let is_replaced = format!("!document.querySelector('#invite').textContent.includes({:?})", links[1]);
+    teacher.until(&is_replaced, TIMEOUT).await;
+    teacher.click("#invite > summary").await;
+
+    teacher.load_cluster_view().await;
+    teacher
+        .until(
+            "['Ben', 'Eli'].every(name => document.querySelector('#members')?.textContent.includes(name))",
+            TIMEOUT,
+        )
+        .await;
+    teacher.run("window.confirm = (question) => Boolean(window.asked = question)").await;
+    remove(&teacher, "tr:has([aria-label='Remove: Ben'])").await;
+    teacher.until("window.asked?.includes('locks out Eli')", TIMEOUT).await;
+    for guest in &mut guests {
+        assert_eq!(guest.process().end().await.code(), Some(4));
+    }
 }
 
 /// `TABS=30` is a whole class.

@@ -2,6 +2,7 @@
 
 mod chores;
 mod majority;
+mod revocation;
 mod safety;
 
 use futures_util::future::join_all;
@@ -314,9 +315,12 @@ async fn a_link_gives_no_invitation_that_is_stronger_or_lasts_longer() {
     };
     let all = given(&token(SECRET), "?days=1").await;
     assert_eq!(all.len(), 4);
+    let terms = |passes: &[String]| -> Vec<String> {
+        passes.iter().map(|pass| pass.rsplit_once('.').unwrap().0.to_owned()).collect()
+    };
     for (at, pass) in all.iter().enumerate() {
         for query in ["", "?days=200"] {
-            assert_eq!(given(pass, query).await, all[..=at]);
+            assert_eq!(terms(&given(pass, query).await), terms(&all[..=at]));
         }
     }
 }

@@ -2,11 +2,15 @@
 //!
 //! Each room has a register that is changed by compare-and-set, as in CASPaxos ([`paxos`]). There are no requests and answers: every
 //! relay reports its saved [`Records`] to all others, and acts on their reports. [`roster`] says which relays vote.
+//!
+//! The records also have the revoked invitations ([`links`]).
 
+mod links;
 mod paxos;
 mod records;
 mod roster;
 
+pub use links::{RoomLinks, TooManyRevoked};
 pub use records::{Owner, Records, RelayRecord, Stage};
 
 use crate::{Config, Mutation};
@@ -137,6 +141,24 @@ impl Ledger {
     pub fn import_deletion(&mut self, name: &RoomName) {
         self.has_unsaved |= !self.is_deleted(name);
         self.next.delete(name);
+    }
+
+    /// Changes the records of a room's invitations, and returns whether they differ now.
+    pub fn change_links(&mut self, name: &RoomName, change: impl FnOnce(&mut RoomLinks)) -> bool {
+        // No link opens a deleted room.
+        if self.is_deleted(name) {
+            return false;
+        }
+        let before = self.next.links.remove(name).unwrap_or_default();
+        let mut links = before.clone();
+        change(&mut links);
+
+        let has_changed = links != before;
+        self.has_unsaved |= has_changed;
+        if !links.is_empty() {
+            self.next.links.insert(name.clone(), links);
+        }
+        has_changed
     }
 
     pub fn is_deleted(&self, name: &RoomName) -> bool {

@@ -1,5 +1,6 @@
-//! What a relay keeps on disk: the owner of each room, and the other relays.
+//! What a relay keeps on disk: the owner and the invitations of each room, and the other relays.
 
+use super::RoomLinks;
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::Time;
@@ -30,6 +31,9 @@ pub struct Records {
     /// A deletion is final, so these rooms need no register.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) deleted: BTreeSet<RoomName>,
+    /// The driver saves these separately, because they change whenever a guest joins.
+    #[serde(skip)]
+    pub(super) links: BTreeMap<RoomName, RoomLinks>,
 }
 
 /// A relay as it describes itself. Relays pass these on, and the latest wins.
@@ -196,6 +200,14 @@ impl Records {
         &self.deleted
     }
 
+    pub fn links(&self) -> &BTreeMap<RoomName, RoomLinks> {
+        &self.links
+    }
+
+    pub fn with_links(self, links: BTreeMap<RoomName, RoomLinks>) -> Records {
+        Records { links, ..self }
+    }
+
     /// Whether this relay has voted for the room's deletion, or learned of it.
     pub fn has_accepted_deletion(&self, name: &RoomName) -> bool {
         self.deleted.contains(name) || self.register(name).accepted.deletes()
@@ -204,6 +216,7 @@ impl Records {
     /// Records a deletion that has been decided.
     pub fn delete(&mut self, name: &RoomName) {
         self.rooms.remove(name);
+        self.links.remove(name);
         self.deleted.insert(name.clone());
     }
 

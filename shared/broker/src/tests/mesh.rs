@@ -25,7 +25,7 @@ fn three() -> Scene {
 }
 
 /// Three relays with the voters `a`, `b` and `c` of cluster 1, which has stored something.
-fn running() -> Scene {
+pub fn running() -> Scene {
     let mut scene = three();
     for (at, who) in "abc".chars().enumerate() {
         scene.at(at).enter_as(who, member(1), server(who, "abc"));

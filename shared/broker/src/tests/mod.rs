@@ -1,5 +1,6 @@
 //! Transcript tests: each drives the broker, and checks what every connection receives.
 
+mod links;
 mod mesh;
 mod reservation;
 mod scene;

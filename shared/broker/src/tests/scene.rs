@@ -2,6 +2,7 @@
 
 use crate::*;
 use session::frames::{Attempt, Claim, Kind, Presence, Profile};
+use session::lineage::Validity;
 use session::outbox::SizeLimits;
 use std::sync::{Arc, Mutex};
 
@@ -53,6 +54,8 @@ pub struct Scene {
     pub wires: BTreeMap<(usize, usize), (FakeLink<Message>, ConnectionId)>,
     /// The process and connection of the next node that enters.
     pub attempt: Attempt,
+    /// The invitation of the next node that enters, and of no later one.
+    pub invitation: Option<Validity>,
     pub now: Time,
     pub log: String,
 }
@@ -111,7 +114,17 @@ impl Scene {
 
     pub fn of(brokers: Vec<Broker>) -> Scene {
         let (links, wires, room, log) = Default::default();
-        Scene { brokers, at: 0, room, links, wires, attempt: Attempt::default(), now: START, log }
+        Scene {
+            brokers,
+            at: 0,
+            room,
+            links,
+            wires,
+            attempt: Attempt::default(),
+            invitation: None,
+            now: START,
+            log,
+        }
     }
 
     pub fn at(&mut self, relay: usize) -> &mut Scene {
@@ -144,7 +157,14 @@ impl Scene {
         profile: Profile,
         link: &FakeLink<RelayFrame>,
     ) -> Result<ConnectionId, Refusal> {
-        let admitted = Admitted { node, claim, profile, attempt: self.attempt, evidence: None };
+        let admitted = Admitted {
+            node,
+            claim,
+            profile,
+            attempt: self.attempt,
+            evidence: None,
+            invitation: self.invitation.take(),
+        };
         match self.brokers[self.at].admit(&self.room, admitted.clone(), link.clone()) {
             Err(Refusal::Founding) => {
                 self.settle();

@@ -76,6 +76,7 @@ impl Cluster {
             profile: self.relay.perceive(node.introduction().clone()),
             attempt,
             evidence: None,
+            invitation: None,
         };
         let admit = |cluster: &mut Cluster| {
             let socket = Socket(id, cluster.relay.outbox.0.clone());

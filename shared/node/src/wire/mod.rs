@@ -3,8 +3,8 @@
 pub mod peer;
 
 pub use ::session::{
-    SESSION_VERSION, cutter, fragment, frames as session, host, identity, invitation, link, minute, outbox,
-    pieces,
+    SESSION_VERSION, cutter, fragment, frames as session, host, identity, invitation, lineage, link, minute,
+    outbox, pieces,
 };
 
 /// Version of the frames between members.

@@ -194,7 +194,7 @@ impl RoomAddress {
             return Err(JsValue::NULL);
         }
 
-        let headers = Headers::new()?;
+        let headers: Headers = request.get_headers().dyn_into().or_else(|_| Headers::new())?;
         if let Some(token) = self.token() {
             headers.set("authorization", &format!("Bearer {}", token.to_text()))?;
         }

@@ -11,6 +11,7 @@ use js_sys::Reflect;
 use node::wire::fragment::Pass;
 use node::wire::identity::RoomToken;
 use node::wire::invitation::{Invitation, Permission};
+use node::wire::lineage::{Lineage, LinkId};
 use node::wire::session::Kind;
 use wasm_bindgen_futures::JsFuture;
 use yew::prelude::*;
@@ -19,7 +20,15 @@ use yew::prelude::*;
 async fn remember(place: &RoomAddress, name: String) -> Option<()> {
     let own = place.pass().map(|pass| match pass {
         Pass::Secret(secret) => {
-            Invitation::new(&RoomToken::member(secret), &place.room, Permission::Manage, None)
+            // An id has to be unique, but need not be secret.
+            let id = LinkId(std::array::from_fn(|_| (js_sys::Math::random() * 256.0) as u8));
+            Invitation::issue(
+                &RoomToken::member(secret),
+                &place.room,
+                Permission::Manage,
+                None,
+                Lineage::root(id),
+            )
         }
         Pass::Invitation(invitation) => invitation.clone(),
     });

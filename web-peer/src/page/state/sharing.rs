@@ -12,10 +12,14 @@ use wasm_bindgen::JsCast as _;
 use wasm_bindgen_futures::JsFuture;
 use yew::prelude::*;
 
-/// Fetches once the page has connected, and again after each interruption.
+/// Fetches once the page has connected, and again after each interruption and for each `revision`.
 #[hook]
-fn use_of_relay<T: serde::de::DeserializeOwned + Clone + 'static>(model: &Model, path: String) -> Option<T> {
-    let answer = use_revised::<T>(if model.is_connected() { path } else { String::new() }, 0);
+fn use_of_relay<T: serde::de::DeserializeOwned + Clone + 'static>(
+    model: &Model,
+    path: String,
+    revision: u32,
+) -> Option<T> {
+    let answer = use_revised::<T>(if model.is_connected() { path } else { String::new() }, revision);
     answer.and_then(|answer| (*answer).clone().ok())
 }
 
@@ -24,7 +28,7 @@ fn use_of_relay<T: serde::de::DeserializeOwned + Clone + 'static>(model: &Model,
 pub fn use_addresses(model: &Model) -> Vec<Address> {
     // A view-only page may not ask, and passes on its own.
     let known =
-        use_of_relay::<LinksOfRelay>(model, if address::only_watches() { "" } else { "links" }.to_owned());
+        use_of_relay::<LinksOfRelay>(model, if address::only_watches() { "" } else { "links" }.to_owned(), 0);
     RoomAddress::here().map(|place| place.addresses(&known.unwrap_or_default())).unwrap_or_default()
 }
 
@@ -35,7 +39,9 @@ pub struct Passes(Vec<Invitation>);
 #[hook]
 pub fn use_passes(model: &Model, days: &str) -> Option<Passes> {
     let path = if days.is_empty() { "invitations".to_owned() } else { format!("invitations?days={days}") };
-    let list = use_of_relay::<InvitationList>(model, path);
+    // A revocation may have ended one of the invitations that the page has, and so may the removal of a member.
+    let removals = model.cluster.as_ref().map_or(0, |view| view.blocked.len() as u32);
+    let list = use_of_relay::<InvitationList>(model, path, model.revocations + removals);
     list.map(|list| Passes(list.invitations.iter().filter_map(|text| Invitation::from_text(text)).collect()))
 }
 

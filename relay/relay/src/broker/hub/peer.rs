@@ -57,6 +57,11 @@ impl Hub {
 }
 
 impl PeerLink {
+    /// See [`crate::broker::Broker::share_links`].
+    pub fn share_links(&self) {
+        self.hub.broker().share_links(self.relay, self.connection);
+    }
+
     /// Handles a message from the other relay. After an error, the caller ends the link.
     pub fn handle(&self, message: Message) -> Result<(), Refusal> {
         if let Message::Here { room, node, seat } = &message {
@@ -67,7 +72,11 @@ impl PeerLink {
             check_profile(&seat.profile)?;
         }
         let is_frame = matches!(message, Message::Carry { .. });
+        let is_about_links = matches!(message, Message::Links { .. });
         self.hub.broker().receive(self.relay, self.connection, message);
+        if is_about_links {
+            self.hub.publish_revoked();
+        }
         if !is_frame {
             self.hub.save_soon();
         }

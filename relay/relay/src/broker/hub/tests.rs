@@ -13,6 +13,7 @@ fn admitted(number: u8, claim: Claim) -> Admitted {
         profile,
         attempt: Attempt::default(),
         evidence: None,
+        invitation: None,
     }
 }
 

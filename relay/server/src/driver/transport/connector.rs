@@ -10,10 +10,12 @@ use base::relay_list::{Failure, RelayList};
 use base::rng::Rng;
 use base::time::TimeoutScale;
 use node::wire::identity::Identity;
+use node::wire::lineage::LinkId;
 use node::wire::session::{Claim, Refusal, RelayFrame, Welcome};
 use relay::broker::hub::Hub;
 use relay::broker::{Admitted, Evidence};
 use relay::os::random_bytes;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
@@ -25,6 +27,7 @@ pub(super) struct Connector {
     pub link: Arc<Uplink>,
     pub events: mpsc::Sender<TransportEvent>,
     pub connection: watch::Sender<Connection>,
+    pub revoked: watch::Sender<Option<BTreeSet<LinkId>>>,
     /// A relay has admitted this process before.
     pub was_admitted: bool,
     pub timeout_scale: TimeoutScale,
@@ -127,7 +130,8 @@ impl Connector {
         let salt = random_bytes();
         let proof = self.identity.prove(room, &Evidence::challenge(hub.gate().relay, &salt));
         let evidence = Some(Evidence { public_key: self.identity.public_key(), salt, proof });
-        let admitted = Admitted { node: self.identity.id(), claim, profile, attempt, evidence };
+        let admitted =
+            Admitted { node: self.identity.id(), claim, profile, attempt, evidence, invitation: None };
         let attachment = hub.attach_once(room, admitted).await.map_err(LinkError::Refused)?;
         self.link.outbox.clear();
         let trouble = loop {
@@ -170,8 +174,11 @@ impl Connector {
             known::write(&self.folder, &addresses);
             relays.learn(addresses);
         };
+        // This relay may have missed a revocation that the previous one knew.
+        let refuse =
+            |ids: Vec<LinkId>| self.revoked.send_modify(|known| known.get_or_insert_default().extend(ids));
         let trouble = tokio::select! {
-            ended = dial::read(&mut stream, &self.events, learn) => match ended {
+            ended = dial::read(&mut stream, &self.events, learn, refuse) => match ended {
                 Ok(()) => return Ok(()),
                 Err(trouble) => trouble,
             },

@@ -13,6 +13,7 @@ use node::wire::cutter::Cutter;
 use node::wire::fragment::Fingerprint;
 use node::wire::host::HOST_HEADER;
 use node::wire::identity::Identity;
+use node::wire::lineage::LinkId;
 use node::wire::pieces::{Arrived, Joiner};
 use node::wire::session::{ClientFrame, Hello, Refusal, RelayFrame, Welcome};
 use relay::broker::mailbox::pass;
@@ -113,15 +114,18 @@ pub(crate) async fn dial(origin: &str, path: &str, authority: Option<Fingerprint
     }
 }
 
-/// Forwards the relay's frames to the runner, and the addresses of all relays to `learn`. `Ok` if the runner has stopped.
+/// Forwards the relay's frames to the runner, the addresses of all relays to `learn`, and the revoked links to `refuse`.
+/// `Ok` if the runner has stopped.
 pub(super) async fn read(
     stream: &mut Stream,
     events: &mpsc::Sender<TransportEvent>,
     mut learn: impl FnMut(Vec<String>),
+    refuse: impl Fn(Vec<LinkId>),
 ) -> Result<(), LinkError> {
     loop {
         match next(stream).await? {
             RelayFrame::Relays(addresses) => learn(addresses),
+            RelayFrame::Revoked(ids) => refuse(ids),
             frame => {
                 if events.send(TransportEvent::Received(frame)).await.is_err() {
                     return Ok(());

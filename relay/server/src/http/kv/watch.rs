@@ -6,14 +6,16 @@ use super::{LAST_EVENT, NO_SUCH_VERSION, check_prefix, last_event};
 use crate::api::KeyChangeList;
 use crate::api::view;
 use crate::driver::NodeHandle;
-use crate::http::access::{Access, link_expiry};
+use crate::http::access::{Access, validity};
 use crate::http::error::{ApiError, ApiResult};
 use crate::http::event_schemas::KeyEvent;
 use crate::http::query::Query;
+use crate::http::{LinkEnd, Shared};
 use crate::quotas;
 use crate::service::KeyChanges;
 use axum::Json;
 use axum::body::{Body, Bytes};
+use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use base::limits;
@@ -22,7 +24,6 @@ use futures_util::{FutureExt as _, StreamExt as _, stream};
 use node::api::{Consistency, KeyQuery};
 use node::state_machine::Version;
 use parking_lot::Mutex;
-use relay::os;
 use serde::Deserialize;
 use std::convert::Infallible;
 use std::pin::pin;
@@ -101,6 +102,7 @@ pub async fn changes(
     access: Access,
     Query(WatchParameters { prefix, values, after, consistency }): Query<WatchParameters>,
     Query(PollParameters { wait }): Query<PollParameters>,
+    State(state): State<Shared>,
     headers: HeaderMap,
 ) -> ApiResult<Json<KeyChangeList>> {
     check_prefix(&prefix)?;
@@ -111,11 +113,12 @@ pub async fn changes(
     }
     let mut share = quotas::watch(access.from)?;
     let version = start(&access.node, consistency, after).await?;
-    // Changes made after the client's link has expired must not reach it.
-    let link_ends = headers.get(header::AUTHORIZATION).and_then(link_expiry);
-    let wait = link_ends.map_or(Duration::MAX, |end| end.since(os::now())).min(Duration::from_secs(wait));
+    let link = validity(&headers).filter(|_| state.token.is_some());
     let changes = tokio::select! {
-        changes = next_changes(&access.node, &prefix, version, consistency, wait) => changes?,
+        // Changes that are made after the client's link has ended must not reach it.
+        biased;
+        end = LinkEnd::wait_for(link, state.revoked_links()) => return Err(end.into()),
+        changes = next_changes(&access.node, &prefix, version, consistency, Duration::from_secs(wait)) => changes?,
         () = share.evicted() => return Err(quotas::too_many_watches()),
     };
     Ok(Json(match changes {

@@ -38,6 +38,8 @@ pub enum Action {
     UploadProgress(u32, UploadProgress),
     UploadEnded(u32),
     WaitingForBuild(bool),
+    /// This tab has revoked a link.
+    LinkRevoked,
     Problem(Problem),
     /// The problem with this key was dismissed.
     ProblemRead(u32),
@@ -87,6 +89,7 @@ impl Reducible for Model {
                 }
             }
             Action::UploadEnded(key) => model.uploads.retain(|upload| upload.key != key),
+            Action::LinkRevoked => model.revocations += 1,
             Action::Problem(problem) => model.problems.push(problem),
             Action::ProblemRead(key) => model.problems.retain(|problem| problem.key != key),
             Action::Asked(question) => model.questions.push(question),

@@ -36,6 +36,8 @@ pub struct Model {
     pub me: Option<SelfView>,
     /// The room's name, if it is one that the relays keep besides their main room.
     pub kept_as: Option<String>,
+    /// How many links this tab has revoked.
+    pub revocations: u32,
     /// The last one that was opened. A new key opens it again.
     pub dialog: Option<(u32, Panel)>,
     pub connection: Option<Connection>,

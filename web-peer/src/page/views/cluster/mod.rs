@@ -8,6 +8,7 @@ mod experiment;
 mod kept_rooms;
 mod log;
 mod pulse;
+mod removal;
 mod slow_count;
 mod table;
 mod timeline;

@@ -1,15 +1,16 @@
 //! The members' Raft state and storage as a table, with the controls that remove and pardon members.
 
 use super::in_order;
+use super::removal::remove;
 use crate::page::browser::address::{self, RoomAddress};
-use crate::page::browser::format::{bytes, count};
+use crate::page::browser::format::{bytes, count, sentence};
 use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::model::{Model, ModelProps};
 use crate::page::state::sentences;
 use crate::page::widgets::markup::{headings, numbers};
 use base::ids::NodeId;
 use node::api::{BlockedView, ClusterView, MemberView, Request};
-use node::state_machine::{MemberPolicy, Quarantine};
+use node::state_machine::Quarantine;
 use node::wire::invitation::Permission;
 use yew::prelude::*;
 
@@ -92,9 +93,21 @@ fn removal(controller: &Controller, model: &Model, member: &MemberView) -> Html 
     if !member.online || model.is_me(member.node) || address::permission() != Permission::Manage {
         return Html::default();
     }
+    let node = member.node;
+    let name = member.name.clone();
+    let by = model.me.as_ref().map(|me| model.name_of(me.node)).unwrap_or_default();
+    let onclick = controller.on_click(move |controller| {
+        let name = name.clone();
+        let by = by.clone();
+        controller.spawn(async move |controller| {
+            if let Err(why) = remove(&controller, node, &name, &by).await {
+                controller.report(format!("Removing {name} failed: {}", sentence(why)));
+            }
+        });
+    });
     html! {
-        <button class="link" onclick={set_policy(controller, member.node, Some(MemberPolicy::Blocked))}
-            title="Disconnects it and keeps it out" aria-label={format!("Remove: {}", member.name)}>{ "Remove" }</button>
+        <button class="link" {onclick} title="Disconnects it, and revokes the link with which it joined"
+            aria-label={format!("Remove: {}", member.name)}>{ "Remove" }</button>
     }
 }
 
@@ -102,16 +115,17 @@ fn removal(controller: &Controller, model: &Model, member: &MemberView) -> Html 
 fn blocked(controller: &Controller, BlockedView { node, name, by, .. }: &BlockedView) -> Html {
     html! {
         <li key={node.to_string()} data-node={node.to_string()}>
-            { format!("{name} was removed by {by} and cannot connect. ") }
+            { format!("{name} was removed by {by}. ") }
             if address::permission() == Permission::Manage {
-                <button class="link" onclick={set_policy(controller, *node, None)} aria-label={format!("unblock: {name}")}>{ "Unblock" }</button>
+                <button class="link" onclick={unblock(controller, *node)} title="Lets it join again with a link that works"
+                    aria-label={format!("unblock: {name}")}>{ "Unblock" }</button>
             }
         </li>
     }
 }
 
-fn set_policy(controller: &Controller, node: NodeId, policy: Option<MemberPolicy>) -> Callback<MouseEvent> {
-    controller.on_click(move |controller| controller.send(Request::SetPolicy { node, policy }))
+fn unblock(controller: &Controller, node: NodeId) -> Callback<MouseEvent> {
+    controller.on_click(move |controller| controller.send(Request::SetPolicy { node, policy: None }))
 }
 
 /// A member's status. Different digests at the same applied index reveal a bug; index 0 means the state is unknown.

@@ -1,16 +1,19 @@
-//! The panel behind *Invite*: the join code, links with their QR codes, and the command for servers.
+//! The panel behind *Invite*: the join code, links with their QR codes, the form that revokes one, and the command for servers.
 
-use super::Dialog;
 use super::projector::Projector;
 use super::rounds::Rounds;
+use super::{Dialog, use_work};
 use crate::page::browser::address::{self, Address, RoomAddress};
-use crate::page::state::model::ModelProps;
+use crate::page::browser::http::send;
+use crate::page::state::controller::use_controller;
+use crate::page::state::model::{Action, ModelProps};
 use crate::page::state::sharing::{self, use_addresses, use_passes};
 use crate::page::widgets::copyable::{CopyButton, Copyable};
-use crate::page::widgets::markup::menu;
+use crate::page::widgets::markup::{menu, value_in};
 use crate::page::widgets::qr::qr_code;
+use api::Revocation;
 use node::wire::fragment::Pass;
-use node::wire::invitation::Permission;
+use node::wire::invitation::{Invitation, Permission};
 use yew::prelude::*;
 
 /// In days.
@@ -107,11 +110,56 @@ pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
                 }
                 { link(Permission::Read, "Read-only", "read-only link") }
                 { link(Permission::Manage, "To manage", "link to manage") }
+                if manages && passes.as_ref().is_some_and(|passes| passes.at_most(Permission::Manage).is_some()) {
+                    <RevocationForm />
+                }
                 if address::is_operator() && model.kept_as.is_none() {
                     <Server address={address.clone()} />
                 }
             </details>
         </>
+    }
+}
+
+#[component]
+fn RevocationForm() -> Html {
+    let controller = use_controller();
+    let field = use_node_ref();
+    let is_done = use_state(|| false);
+    let work = use_work();
+
+    let pasted = field.clone();
+    let done = is_done.setter();
+    let onsubmit = work.on(async move || {
+        done.set(false);
+        let invitation = Invitation::in_link(&value_in(&pasted))
+            .ok_or("this isn’t an invitation. Paste the whole link")?;
+        let place = RoomAddress::here()?;
+        let own = place.token().and_then(|token| token.validity());
+        let ends_own_link = own.is_some_and(|own| own.lineage.contains(invitation.validity().id));
+        if ends_own_link
+            && !address::confirm("Your own link ends with this one, so you will be locked out too.")
+        {
+            return Ok(());
+        }
+
+        let request = serde_json::to_string(&Revocation { invitation: invitation.to_string() }).ok();
+        send(&place, "POST", "revocations", request).await?;
+        controller.dispatch(Action::LinkRevoked);
+        done.set(true);
+        Ok(())
+    });
+    html! {
+        <form id="revoke" {onsubmit}>
+            <h3><label for="revoked-link">{ "Revoke a link" }</label></h3>
+            <p>{ "Paste the link. It stops working at once, and so do the links that were made from it." }</p>
+            <p class="choices">
+                <input ref={field} id="revoked-link" type="search" required=true autocomplete="off" autocapitalize="off" spellcheck="false" />
+                <button>{ "Revoke" }</button>
+            </p>
+            <p role="status">{ if *is_done { "The link is revoked." } else { "" } }</p>
+            { work.problem() }
+        </form>
     }
 }
 
