@@ -11,4 +11,4 @@ ENV XDG_DATA_HOME=/data TMPDIR=/data
 VOLUME /data
 EXPOSE 3000
 ENTRYPOINT ["/wordraft"]
-CMD ["relay", "--listen", "0.0.0.0:3000", "--nodes", "1", "--data", "/data/relay"]
+CMD ["relay", "--listen", "0.0.0.0:3000", "--nodes", "1", "--data", "/data/relay", "--tls"]

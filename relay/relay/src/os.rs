@@ -71,11 +71,38 @@ pub fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
 
 /// Creates or truncates a file that only its owner can read.
 pub fn make_file(path: &Path) -> io::Result<File> {
+    creating_privately().truncate(true).open(path)
+}
+
+/// Opens a file for reading and writing. If it is missing, it is created so that only its owner can read it.
+pub fn open_file(path: &Path) -> io::Result<File> {
+    creating_privately().truncate(false).read(true).open(path)
+}
+
+fn creating_privately() -> OpenOptions {
     let mut options = OpenOptions::new();
-    options.create(true).truncate(true).write(true);
+    options.create(true).write(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options.open(path)
+    options
+}
+
+/// Takes all permissions for a file or folder from users other than its owner. On Windows, files have those of their folder.
+pub fn make_private(path: &Path) {
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::PermissionsExt as _;
+        const OF_OTHERS: u32 = 0o077;
+        let Ok(mode) = fs::metadata(path).map(|file| file.permissions().mode()) else { return };
+        // Some file systems have no permissions, which is no reason not to start.
+        if mode & OF_OTHERS != 0
+            && let Err(error) = fs::set_permissions(path, fs::Permissions::from_mode(mode & !OF_OTHERS))
+        {
+            tracing::warn!(target: LOG, path = %path.display(), %error, "other users of this computer may be able to read this");
+        }
+    }
+    #[cfg(not(unix))]
+    let _ = path;
 }
 
 /// Gives `path` the owner of `directory`, so that a service can read files that root creates there.

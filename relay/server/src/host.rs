@@ -4,10 +4,10 @@ mod files;
 mod settings;
 
 pub use crate::room_host::RoomLimits;
-pub use crate::secret::SecretError;
+pub use crate::secret::{OwnUser, SecretError};
 
 use crate::driver::{self, DataDirectory, DataError, NodeHandle, StartError};
-use crate::http::origin::{Admission, PublicUrl};
+use crate::http::origin::{Admission, Audience, PublicUrl};
 use crate::http::tls_onboarding;
 use crate::http::{self, AppState, OpenUploads};
 use crate::listener::{Routes, Server, Tls};
@@ -49,11 +49,11 @@ pub struct RelayOptions {
     pub data: Option<PathBuf>,
     /// The room of the hosted nodes and of the link.
     pub room: RoomName,
-    /// A file with the room's secret. `None`: the relay generates and saves one, unless it listens on loopback.
+    /// A file with the room's secret. `None`: the relay generates and saves one.
     pub secret_file: Option<PathBuf>,
     /// Replaces the secret, also in `secret_file`, which revokes all existing links.
     pub new_secret: bool,
-    /// The relay's URL behind a proxy or forwarded port. The room then always has a secret.
+    /// The relay's URL behind a proxy or forwarded port. Its own user then needs the secret too.
     pub public_url: Option<PublicUrl>,
     /// `None`: without TLS.
     pub tls: Option<tls::Source>,
@@ -89,13 +89,15 @@ impl std::fmt::Debug for Join {
 #[derive(Debug)]
 pub struct RunningRelay {
     pub addr: SocketAddr,
-    /// The link to the room, including its secret if it has one.
+    /// The link to the room, with the secret unless the relay's own user needs none.
     pub link: String,
     /// The links for this machine's other addresses.
     pub other_links: Vec<String>,
     /// The teacher's link to the lab of the room, with `--chaos`.
     pub lab_link: Option<String>,
+    /// The file with the secret that the link has.
     pub secret_file: Option<PathBuf>,
+    pub own_user: OwnUser,
     pub nodes: Vec<NodeHandle>,
     pub has_tls: bool,
     /// The address for memcached clients.
@@ -117,8 +119,6 @@ pub enum HostError {
     AddressInUse { address: SocketAddr, option: &'static str },
     #[error("--memcached needs a node to answer: leave --nodes 0 out")]
     MemcachedNeedsNode,
-    #[error("a relay that only this machine reaches has no secret to replace: leave --new-secret out")]
-    NoSecret,
     #[error("--join needs the room's secret: use the whole link, with the part after #, or --secret-file")]
     JoinNeedsSecret,
     #[error("cannot listen on {address}: {source}")]
@@ -166,14 +166,16 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
 
     let authority = certificates.as_ref().and_then(Certificates::fingerprint);
     let entrance = Entrance { place, room: room.clone(), authority };
-    let mut other_links = entrance.links(secrets.current().map(|it| Pass::Secret(it.to_owned())).as_ref());
+    let pass = (!secrets.admits_own_user()).then(|| Pass::Secret(secrets.key().to_owned()));
+    let mut other_links = entrance.links(pass.as_ref());
     let link = other_links.remove(0);
-    let lab_link = chaos.as_ref().map(|_| crate::http::lab::teachers_link(&link, token.as_ref()));
+    let lab_link =
+        chaos.as_ref().map(|_| crate::http::lab::teachers_link(&link, pass.as_ref().and(Some(&token))));
     let state = AppState {
         nodes: nodes.clone(),
         room: room.clone(),
         rooms: Some(rooms.clone()),
-        token,
+        token: Some(token),
         chaos,
         hub: Some(hub.clone()),
         mesh: Some(mesh.clone()),
@@ -193,7 +195,8 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         link,
         other_links,
         lab_link,
-        secret_file: secrets.file.clone(),
+        secret_file: pass.and(secrets.file.clone()),
+        own_user: secrets.own_user,
         mesh_task: tokio::spawn(mesh.maintain(nodes.clone())),
         nodes,
         has_tls,
@@ -214,6 +217,7 @@ fn default_folder(port: u16) -> Result<PathBuf, DataError> {
 /// What an earlier relay has left in the default folder for its port.
 #[derive(Debug, Default)]
 pub struct Saved {
+    pub folder: Option<PathBuf>,
     pub secret_file: Option<PathBuf>,
     /// `None` if it has no nodes.
     pub nodes: Option<usize>,
@@ -225,6 +229,7 @@ impl Saved {
         Saved {
             secret_file: Some(crate::secret::file_in(&data.join("relay"))).filter(|file| file.exists()),
             nodes: Some(files::existing_nodes(&data)).filter(|nodes| *nodes > 0),
+            folder: Some(data),
         }
     }
 }
@@ -270,8 +275,11 @@ fn serve(
         Some(Host::Domain(name)) => name,
         _ => os::local_name(),
     };
-    let admission =
-        Arc::new(Admission { has_secret: state.token.is_some(), public_url, hub: Some(hub.clone()) });
+    let audience = match secrets.own_user {
+        OwnUser::NeedsNoSecret => Audience::ThisMachine(secrets.token()),
+        OwnUser::FindsSecret | OwnUser::NeedsSecret => Audience::Anyone,
+    };
+    let admission = Arc::new(Admission { audience, public_url, hub: Some(hub.clone()) });
     let authority = certificates.as_ref().and_then(Certificates::authority);
     let issuer = authority.map(|authority| http::certificate::router(authority, secrets.clone()));
     let sockets = crate::socket::router(hub.clone(), mesh.rooms.clone());

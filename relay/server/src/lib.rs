@@ -33,6 +33,7 @@ pub mod machine;
 pub mod memcached;
 mod memory;
 mod mesh;
+pub mod one_time_link;
 pub mod person;
 mod quotas;
 pub mod recovery;

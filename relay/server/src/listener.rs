@@ -17,6 +17,7 @@ use futures_util::{StreamExt as _, stream};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
+use relay::broker::Caller;
 use relay::os::{self, set_low_latency};
 use std::convert::Infallible;
 use std::io;
@@ -140,8 +141,11 @@ async fn accept(
         set_low_latency(&stream);
         let permit = admit(permits, &idle).await;
         let Routes { admission, router, tls } = routes.clone();
-        let connection = Connection { bounds, admission, idle: idle.clone(), from, stopped: stopped.clone() };
+        let idle = idle.clone();
+        let stopped = stopped.clone();
         tokio::spawn(async move {
+            let caller = admission.identify(&stream).await;
+            let connection = Connection { bounds, admission, idle, from, caller, stopped };
             match tls {
                 None => connection.serve(stream, router).await,
                 Some(tls) => match connection.open(stream, &tls.acceptor).await {
@@ -178,6 +182,7 @@ struct Connection {
     admission: Arc<Admission>,
     idle: Arc<Idle>,
     from: SocketAddr,
+    caller: Caller,
     stopped: watch::Receiver<bool>,
 }
 
@@ -241,14 +246,17 @@ impl Connection {
         let Connection { admission, from, .. } = self;
         let method = request.method().clone();
         let isolate = page::can_isolate(request.headers());
-        let credential = request.headers().get(AUTHORIZATION).filter(|_| admission.has_secret).cloned();
+        let credential = request.headers().get(AUTHORIZATION).cloned();
         request.extensions_mut().insert(ConnectInfo(*from));
-        let request = body::drain_on_drop(request.map(Body::new));
+        let mut request = body::drain_on_drop(request.map(Body::new));
         let origin = admission.allowed_origin(request.headers());
         let preflight = origin.as_ref().and_then(|_| cross_origin::preflight(&request));
-        let mut response = match (admission.check(&request), preflight) {
+        let mut response = match (admission.check(&request, self.caller), preflight) {
             (Ok(()), Some(preflight)) => preflight,
-            (Ok(()), None) => routes.oneshot(request).await.into_response(),
+            (Ok(()), None) => {
+                admission.vouch(&mut request, self.caller);
+                routes.oneshot(request).await.into_response()
+            }
             (Err(refused), _) => refused.into_response(),
         };
         if is_endless(&response) {
@@ -325,6 +333,7 @@ async fn until_stopped(stopped: &mut watch::Receiver<bool>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::http::origin::Audience;
     use axum::extract::Path;
     use axum::response::sse::{self, Sse};
     use axum::routing::get;
@@ -397,7 +406,7 @@ mod tests {
             Sse::new(first.chain(futures_util::stream::pending()))
         };
         let routes = Router::new().route("/events", get(stream));
-        let admission = Admission { has_secret: true, ..Admission::default() }.into();
+        let admission = Admission { audience: Audience::Anyone, ..Admission::default() }.into();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         (Server::start(listener, Routes { admission, router: routes, tls: None }), address)

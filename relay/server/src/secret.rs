@@ -1,4 +1,4 @@
-//! The room's secret, the one before it, and the revoked ones. A room needs a secret if other machines can connect, even through a proxy.
+//! The room's secret, the one before it, and the revoked ones.
 //!
 //! A different secret in the options is used at once, but may be mistyped. It replaces and revokes the saved one only when it is
 //! [confirmed](Secrets::confirm).
@@ -61,6 +61,17 @@ pub enum SecretError {
     FileUnwritable { path: PathBuf, source: io::Error },
 }
 
+/// How the system user who runs a relay gets in. All others need the secret, or a link that is made from it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum OwnUser {
+    /// Only this machine reaches the relay, and the operator has given it no secret.
+    NeedsNoSecret,
+    /// The same, on a system that cannot tell who is connected. The user's commands read the secret from its file.
+    FindsSecret,
+    #[default]
+    NeedsSecret,
+}
+
 #[derive(Clone, Copy, Default)]
 pub(crate) struct SecretOptions<'a> {
     /// `--secret-file`.
@@ -69,15 +80,15 @@ pub(crate) struct SecretOptions<'a> {
     pub link: Option<&'a str>,
     /// `--new-secret`.
     pub wants_new: bool,
-    /// No other machine can reach the relay, so it needs no secret.
-    pub only_here: bool,
+    pub own_user: OwnUser,
     /// The relay has yet to join the others, so a secret that it has saved was never the cluster's.
     pub is_joining: bool,
 }
 
 pub(crate) struct Secrets {
     directory: PathBuf,
-    current: Option<String>,
+    current: String,
+    pub own_user: OwnUser,
     /// With the time until which it is valid between relays.
     former: Option<(String, SystemTime)>,
     /// Where `current` is stored, if it is.
@@ -101,16 +112,14 @@ impl Secrets {
         let revoked = revoked.lines().filter_map(|line| line.trim().parse::<Hash>().ok()).collect();
         let mut secrets = Secrets {
             directory: directory.to_owned(),
-            current: None,
+            current: String::new(),
+            own_user: options.own_user,
             former: None,
             file: None,
             ignored: Vec::new(),
             is_temporary: false,
             state: Mutex::new(State { revoked, is_unconfirmed: false }),
         };
-        if options.only_here {
-            return Ok(secrets);
-        }
         let in_link = options.link.map(|secret| checked(secret, LINK_OPTION)).transpose()?;
         let mut in_file = match options.file.map(read).transpose() {
             Err(_) if options.wants_new => None,
@@ -130,7 +139,7 @@ impl Secrets {
         secrets.file = given.map(Path::to_owned).or_else(saved);
         warn_if_weak(&current, secrets.file.as_deref());
         secrets.former = secrets.former.take().or_else(|| saved_former(directory));
-        secrets.current = Some(current);
+        secrets.current = current;
         Ok(secrets)
     }
 
@@ -158,7 +167,14 @@ impl Secrets {
                 overwrite(file, &secret)?;
             }
             self.state.get_mut().revoked.extend(given.map(hash));
-            self.replace(&mut self.state.lock(), previous, &secret)?;
+            let may_stay_unsaved = options.own_user == OwnUser::NeedsNoSecret && !options.wants_new;
+            match self.replace(&mut self.state.lock(), previous, &secret) {
+                // The user must be able to start the relay on a full disk, in order to delete texts.
+                Err(error) if may_stay_unsaved => {
+                    tracing::warn!(target: LOG, %error, "invitations work only until this relay stops");
+                }
+                saved => saved?,
+            }
             return Ok(secret);
         }
         let as_former = previous.map(|secret| (secret.to_owned(), SystemTime::now() + FORMER_LIFETIME));
@@ -219,18 +235,18 @@ impl Secrets {
         warn_if_unsaved(self.save_revoked(&state));
     }
 
-    pub fn current(&self) -> Option<&str> {
-        self.current.as_deref()
-    }
-
     /// The token that admits clients.
-    pub fn token(&self) -> Option<RoomToken> {
-        self.current().map(RoomToken::member)
+    pub fn token(&self) -> RoomToken {
+        RoomToken::member(self.key())
     }
 
-    /// The secret between relays. Without one, all relays run on one machine, and share the empty one.
+    /// The current secret.
     pub fn key(&self) -> &str {
-        self.current().unwrap_or_default()
+        &self.current
+    }
+
+    pub fn admits_own_user(&self) -> bool {
+        self.own_user == OwnUser::NeedsNoSecret
     }
 
     /// The former secret, while it is valid between relays.

@@ -8,7 +8,7 @@ use axum::Router;
 use axum::extract::rejection::PathRejection;
 use axum::extract::ws::rejection::WebSocketUpgradeRejection;
 use axum::extract::ws::{CloseFrame, Message, WebSocket, WebSocketUpgrade};
-use axum::extract::{ConnectInfo, Path, State};
+use axum::extract::{ConnectInfo, Extension, Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::Response;
 use axum::routing::any;
@@ -23,7 +23,7 @@ use node::wire::pieces::{Arrived, Joiner, SIGN_OF_LIFE};
 use node::wire::session::{ClientFrame, Kind, Refusal, RelayFrame};
 use relay::broker::hub::{Attachment, Hub};
 use relay::broker::mailbox::pass;
-use relay::broker::{Admitted, Evidence, checked, decode, protocol};
+use relay::broker::{Admitted, Caller, Evidence, checked, decode, protocol};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -64,6 +64,7 @@ pub(crate) fn router(hub: Arc<Hub>, rooms: Arc<RoomHost>) -> Router {
 async fn upgrade(
     State((relay, handshakes)): State<(Relay, Arc<FairShare>)>,
     ConnectInfo(from): ConnectInfo<SocketAddr>,
+    Extension(caller): Extension<Caller>,
     room: Result<Path<String>, PathRejection>,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> ApiResult<Response> {
@@ -74,7 +75,7 @@ async fn upgrade(
             .hint("this is the socket of the cluster's members: open /r/ROOM in a browser, or use /api/v1")
     })?;
     let share = handshake_share(&handshakes, from).await?;
-    Ok(limited(upgrade).on_upgrade(move |socket| serve(relay, room, from, socket, share)))
+    Ok(limited(upgrade).on_upgrade(move |socket| serve(relay, room, from, caller, socket, share)))
 }
 
 /// Waits briefly for a place among the handshakes: all members of a failed relay arrive at once, and Firefox backs off after a refusal.
@@ -98,10 +99,17 @@ pub(crate) fn limited(upgrade: WebSocketUpgrade) -> WebSocketUpgrade {
         .max_frame_size(limits::SOCKET_MESSAGE_BYTES_MAX)
 }
 
-async fn serve((hub, rooms): Relay, room: RoomName, from: SocketAddr, socket: WebSocket, mut share: Share) {
+async fn serve(
+    (hub, rooms): Relay,
+    room: RoomName,
+    from: SocketAddr,
+    caller: Caller,
+    socket: WebSocket,
+    mut share: Share,
+) {
     let (mut sink, mut stream) = socket.split();
     let scale = hub.timeout_scale();
-    let handshake = handshake(&hub, &room, from, &mut sink, &mut stream);
+    let handshake = handshake(&hub, &room, from, caller, &mut sink, &mut stream);
     let admitted = tokio::select! {
         admitted = timeout(scale.of(limits::HANDSHAKE_TIME_MAX), handshake) => {
             // Not a refusal, which would be final: a member on a busy machine has to try again.
@@ -151,6 +159,7 @@ async fn handshake(
     hub: &Arc<Hub>,
     room: &RoomName,
     from: SocketAddr,
+    caller: Caller,
     sink: &mut Sink,
     stream: &mut Stream,
 ) -> Result<Admitted, End> {
@@ -161,7 +170,7 @@ async fn handshake(
             break bytes;
         }
     };
-    let mut admitted = hub.gate().check(room, &salt, &hello).map_err(End::Refused)?;
+    let mut admitted = hub.gate().check(room, &salt, &hello, caller).map_err(End::Refused)?;
     // All members see the address, so it is set only for servers, to protect the privacy of browser users.
     let is_server = admitted.profile.kind == Kind::Server;
     admitted.profile.address = is_server.then(|| from.ip().to_canonical().to_string());

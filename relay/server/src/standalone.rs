@@ -3,7 +3,7 @@
 use crate::driver::{self, NodeHandle, NodeOptions, StartError};
 use crate::event_log;
 use crate::host;
-use crate::http::origin::{Admission, PublicUrl};
+use crate::http::origin::{Admission, Audience, PublicUrl};
 use crate::http::{self, AppState, OpenUploads};
 use crate::listener::{Routes, Server};
 use crate::memcached;
@@ -35,7 +35,7 @@ pub enum StandaloneError {
     #[error("cannot listen on {address}: {source}")]
     Listen { address: SocketAddr, source: io::Error },
     #[error(
-        "others can reach {address}, and the room has no secret: use an address of this machine only, or a room with one"
+        "others can reach {address}, and the link has no secret: use an address of this machine only, or give the relay's secret with --secret-file"
     )]
     SecretNeeded { address: String },
     #[error(
@@ -104,7 +104,8 @@ async fn start_with_http(
     let node = driver::start_node(options).await?;
     event_log::start(&node, &[], false);
     let nodes = vec![node.clone()];
-    let admission = Arc::new(Admission { has_secret: token.is_some(), public_url, hub: None });
+    let audience = if token.is_some() { Audience::Anyone } else { Audience::OwnUser };
+    let admission = Arc::new(Admission { audience, public_url, hub: None });
     let uploads = OpenUploads::open(node.folder().join("uploads"), room.clone());
     let state = AppState {
         nodes,

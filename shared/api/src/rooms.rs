@@ -64,7 +64,7 @@ pub struct NewRoom {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct InvitationList {
-    /// The parts of links after `#`, the weakest first. Empty if the relay has no secret.
+    /// The parts of links after `#`, the weakest first. Empty on a node that has joined without the secret.
     pub invitations: Vec<String>,
 }
 
@@ -94,7 +94,7 @@ pub struct JoinRequest {
 pub struct Joined {
     /// Its id.
     pub room: String,
-    /// An invitation to contribute. `null` if the relay has no secret, or if the code is that of a round.
+    /// An invitation to contribute. `null` if the code is that of a round.
     pub invitation: Option<String>,
     /// The token of the round whose code it is.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -209,7 +209,7 @@ pub enum Eligibility {
 }
 
 impl Eligibility {
-    /// `shown` is the member's credential, or `None` in a room without a secret. `is_named`: an operator chose it as a voter.
+    /// `shown` is the member's credential, or `None` for the relay's own user, who needs none. `is_named`: an operator chose it as a voter.
     pub fn of(shown: Option<&Credential>, is_named: bool) -> Eligibility {
         match shown {
             Some(Credential::Invitation(_)) => Eligibility::Never,

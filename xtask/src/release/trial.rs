@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 /// Generous, for emulators.
 const TIMEOUT: Duration = Duration::from_secs(180);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// A relay without a secret would refuse unknown host names.
+/// A relay that is given no secret would refuse unknown host names.
 const SECRET: &str = "a-secret-for-trying-packages";
 
 pub struct Installation<'a> {

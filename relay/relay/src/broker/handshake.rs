@@ -9,27 +9,42 @@ use session::frames::{ClientFrame, Eligibility, Profile, Refusal, Statement};
 use session::identity::RoomToken;
 use session::invitation::{Credential, Denial, Permission};
 
+/// Who has opened a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Caller {
+    /// The system user who runs the server, if the server lets that user in without a secret.
+    OwnUser,
+    Stranger,
+}
+
 /// Authenticates connecting nodes.
 #[derive(Clone, Debug)]
 pub struct Gate {
-    /// `None`: the relay listens on this machine only and asks for no secret.
-    token: Option<RoomToken>,
+    token: RoomToken,
     pub relay: RelayId,
 }
 
+#[cfg(test)]
 impl Default for Gate {
     fn default() -> Gate {
-        Gate::new(None, RelayId::from_bytes([0; 10]))
+        Gate::new(RoomToken::member("sesame"), RelayId::from_bytes([0; 10]))
     }
 }
 
 impl Gate {
-    pub fn new(token: Option<RoomToken>, relay: RelayId) -> Gate {
+    pub fn new(token: RoomToken, relay: RelayId) -> Gate {
         Gate { token, relay }
     }
 
-    /// Verifies the first message of a connection that was sent the [`Evidence::challenge`] for `salt`.
-    pub fn check(&self, room: &RoomName, salt: &[u8; 32], message: &[u8]) -> Result<Admitted, Refusal> {
+    /// Verifies the first message of a connection that was sent the [`Evidence::challenge`] for `salt`. The relay's own
+    /// user needs no credential, but one that it shows is checked like any other.
+    pub fn check(
+        &self,
+        room: &RoomName,
+        salt: &[u8; 32],
+        message: &[u8],
+        caller: Caller,
+    ) -> Result<Admitted, Refusal> {
         if message.len() > limits::HELLO_BYTES_MAX {
             return Err(protocol("the first message is over its limit"));
         }
@@ -37,12 +52,11 @@ impl Gate {
             ClientFrame::Hello(hello) => hello,
             _ => return Err(protocol("the first frame is not a Hello")),
         };
-        let (shown, permission) = match &self.token {
-            None => (None, Permission::Manage),
-            Some(token) => {
-                let shown = hello.token.as_ref().ok_or(Refusal::SecretNeeded)?;
-                (Some(shown), member_permission(token, shown, room)?)
-            }
+        let shown = hello.token.as_ref();
+        let permission = match (shown, caller) {
+            (Some(shown), Caller::OwnUser | Caller::Stranger) => member_permission(&self.token, shown, room)?,
+            (None, Caller::OwnUser) => Permission::Manage,
+            (None, Caller::Stranger) => return Err(Refusal::SecretNeeded),
         };
         let is_named = hello.profile.eligibility == Eligibility::AtOnce;
         // The listener adds the address.
@@ -144,21 +158,21 @@ mod tests {
         }
     }
 
-    fn check(secret: Option<&str>, hello: Hello) -> Result<Admitted, Refusal> {
-        let gate = Gate::new(secret.map(RoomToken::member), Gate::default().relay);
-        gate.check(&RoomName::default(), &SALT, &ClientFrame::Hello(hello).encode())
+    /// The relay's secret is "sesame".
+    fn check(caller: Caller, hello: Hello) -> Result<Admitted, Refusal> {
+        Gate::default().check(&RoomName::default(), &SALT, &ClientFrame::Hello(hello).encode(), caller)
     }
 
     #[test]
-    fn the_secret_opens_the_room_and_nothing_else_does() {
-        assert!(check(None, hello(None)).is_ok());
-        assert!(check(None, hello(Some("needless"))).is_ok());
+    fn only_the_relays_own_user_needs_no_secret() {
+        assert!(check(Caller::OwnUser, hello(None)).is_ok());
+        assert_eq!(check(Caller::OwnUser, hello(Some("Sesame"))), Err(Refusal::WrongSecret));
         assert!(
-            check(Some("sesame"), hello(Some("sesame")))
+            check(Caller::Stranger, hello(Some("sesame")))
                 .is_ok_and(|admitted| admitted.profile.eligibility == Eligibility::AtOnce)
         );
-        assert_eq!(check(Some("sesame"), hello(None)), Err(Refusal::SecretNeeded));
-        assert_eq!(check(Some("sesame"), hello(Some("Sesame"))), Err(Refusal::WrongSecret));
+        assert_eq!(check(Caller::Stranger, hello(None)), Err(Refusal::SecretNeeded));
+        assert_eq!(check(Caller::Stranger, hello(Some("Sesame"))), Err(Refusal::WrongSecret));
     }
 
     #[test]
@@ -166,7 +180,7 @@ mod tests {
         let invited = |right, until| {
             let invitation =
                 Invitation::new(&RoomToken::member("sesame"), &RoomName::default(), right, until);
-            check(Some("sesame"), Hello { token: Some(Credential::Invitation(invitation)), ..hello(None) })
+            check(Caller::Stranger, Hello { token: Some(Credential::Invitation(invitation)), ..hello(None) })
         };
         let over = Minute::from_text("20200101T0000Z").unwrap();
         for until in [None, Some(Minute::LAST)] {
@@ -184,7 +198,7 @@ mod tests {
     #[test]
     fn another_nodes_key_is_refused() {
         let stolen = Hello { public_key: Identity::from_seed([2; 32]).public_key(), ..hello(None) };
-        assert_eq!(check(None, stolen), Err(Refusal::BadProof));
+        assert_eq!(check(Caller::OwnUser, stolen), Err(Refusal::BadProof));
     }
 
     #[test]
@@ -194,7 +208,7 @@ mod tests {
         let mut bytes = ClientFrame::Hello(hello(None)).encode();
         bytes[0] = 77;
         assert_eq!(
-            gate.check(&room, &SALT, &bytes),
+            gate.check(&room, &SALT, &bytes, Caller::OwnUser),
             Err(Refusal::Version { relay: SESSION_VERSION, node: 77 })
         );
         for garbage in [
@@ -203,7 +217,7 @@ mod tests {
             &[SESSION_VERSION, 255, 255, 255, 255],
             &ClientFrame::Founded.encode(),
         ] {
-            let refusal = gate.check(&room, &SALT, garbage).expect_err("garbage");
+            let refusal = gate.check(&room, &SALT, garbage, Caller::OwnUser).expect_err("garbage");
             assert!(matches!(refusal, Refusal::Protocol { .. }), "{garbage:?}: {refusal}");
         }
     }
@@ -214,7 +228,7 @@ mod tests {
         let padded = |bytes: usize| {
             let mut message = ClientFrame::Founded.encode();
             message.resize(bytes, 0);
-            gate.check(&RoomName::default(), &SALT, &message)
+            gate.check(&RoomName::default(), &SALT, &message, Caller::OwnUser)
         };
         let over = Err(protocol("the first message is over its limit"));
         assert_ne!(padded(limits::HELLO_BYTES_MAX), over);
@@ -223,7 +237,7 @@ mod tests {
         let name = "n".repeat(limits::MEMBER_NAME_BYTES_MAX);
         let longest =
             Hello { profile: Profile { name, http: address, ..profile() }, ..hello(Some("sesame")) };
-        assert!(check(Some("sesame"), longest).is_ok());
+        assert!(check(Caller::Stranger, longest).is_ok());
     }
 
     #[test]
@@ -244,7 +258,7 @@ mod tests {
     fn named(name: &str) -> (Result<Admitted, Refusal>, Result<ClientFrame, Refusal>) {
         let profile = Profile { name: name.to_owned(), ..profile() };
         (
-            check(None, Hello { profile: profile.clone(), ..hello(None) }),
+            check(Caller::OwnUser, Hello { profile: profile.clone(), ..hello(None) }),
             decode(&ClientFrame::Profile(profile).encode()),
         )
     }

@@ -8,4 +8,4 @@ pub mod mailbox;
 pub mod rooms;
 
 pub use ::broker::*;
-pub use handshake::{Gate, checked, decode};
+pub use handshake::{Caller, Gate, checked, decode};

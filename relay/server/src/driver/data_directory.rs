@@ -3,8 +3,8 @@
 use super::RelayAddress;
 use node::storage::StorageError;
 use node::wire::identity::Identity;
-use relay::os::{make_folders, random_bytes, replace_file};
-use std::fs::{self, File, OpenOptions, TryLockError};
+use relay::os::{make_folders, make_private, open_file, random_bytes, replace_file};
+use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -71,12 +71,20 @@ impl DataDirectory {
     pub fn open(path: &Path) -> Result<DataDirectory, DataError> {
         let unwritable = |source| DataError::Unwritable { path: path.to_owned(), source };
         make_folders(path).map_err(unwritable)?;
-        let lock = OpenOptions::new().create(true).truncate(false).write(true).open(path.join(LOCK_FILE));
-        let lock = lock.map_err(unwritable)?;
+        DataDirectory::make_private(path);
+        let lock = open_file(&path.join(LOCK_FILE)).map_err(unwritable)?;
         match lock.try_lock() {
             Ok(()) => Ok(DataDirectory { path: path.to_owned(), lock }),
             Err(TryLockError::WouldBlock) => Err(DataError::InUse { path: path.to_owned() }),
             Err(TryLockError::Error(source)) => Err(unwritable(source)),
+        }
+    }
+
+    /// Earlier releases let everyone read the stores. The directory itself keeps its mode, since it may have the user's other files.
+    pub(crate) fn make_private(path: &Path) {
+        let is_ours = |name: &str| [LOCK_FILE, KEY_FILE].contains(&name) || is_store(name);
+        for file in entries_in(path, is_ours) {
+            make_private(&file);
         }
     }
 
@@ -153,13 +161,18 @@ pub fn has_data_here(relay: &RelayAddress) -> Result<bool, DataError> {
 /// Unlocked slots with data for a room of the same name at another relay address.
 pub fn earlier_folders(relay: &RelayAddress) -> Result<Vec<PathBuf>, DataError> {
     let (here, room) = (relay.directory_name(), format!("{}-", relay.room));
-    let rooms = folders_in(&user_directory()?, |name| name.starts_with(&room) && name != here);
-    let slots = rooms.iter().flat_map(|room| folders_in(room, |name| name.starts_with("slot-")));
+    let rooms = entries_in(&user_directory()?, |name| name.starts_with(&room) && name != here);
+    let slots = rooms.iter().flat_map(|room| entries_in(room, |name| name.starts_with("slot-")));
     Ok(slots.filter(|slot| DataDirectory::has_log(slot) && DataDirectory::open(slot).is_ok()).collect())
 }
 
+/// Whether a file is the log, the blocks, or a copy that a recovery has left, such as `log-CLUSTER.journal`.
+fn is_store(name: &str) -> bool {
+    name.starts_with("blocks.") || name.starts_with("log") && name.contains(".journal")
+}
+
 /// The matching entries, sorted. An unreadable folder counts as empty.
-fn folders_in(parent: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<PathBuf> {
+fn entries_in(parent: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<PathBuf> {
     let entries = fs::read_dir(parent).into_iter().flatten().flatten();
     let wanted = entries.filter(|entry| entry.file_name().to_str().is_some_and(&is_wanted));
     let mut folders: Vec<PathBuf> = wanted.map(|entry| entry.path()).collect();
@@ -251,5 +264,27 @@ mod tests {
             let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
             assert_eq!((mode(&folder), mode(&folder.join(KEY_FILE))), (0o700, 0o600));
         }
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn the_stores_become_private_and_the_users_other_files_stay_as_they_are() {
+        use std::os::unix::fs::PermissionsExt as _;
+        let folder = tempfile::tempdir().unwrap();
+        let mode = |name: &str| fs::metadata(folder.path().join(name)).unwrap().permissions().mode() & 0o777;
+        let directory = DataDirectory::open(folder.path()).unwrap();
+        crate::driver::storage::open_log(&directory).unwrap();
+        crate::driver::storage::open_blocks(&directory.blocks_path()).unwrap();
+        let stores = [LOG_FILE, BLOCKS_FILE, "blocks.data"];
+        assert_eq!(stores.map(mode), [0o600; 3]);
+        drop(directory);
+
+        for name in stores.into_iter().chain(["log-former.journal", "logbook.txt"]) {
+            let file = open_file(&folder.path().join(name)).unwrap();
+            file.set_permissions(fs::Permissions::from_mode(0o644)).unwrap();
+        }
+        DataDirectory::open(folder.path()).unwrap();
+        assert_eq!(stores.map(mode), [0o600; 3]);
+        assert_eq!(["log-former.journal", "logbook.txt"].map(mode), [0o600, 0o644]);
     }
 }

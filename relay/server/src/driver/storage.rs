@@ -12,9 +12,8 @@ use node::wire::identity::Identity;
 use node::{BlockError, BlockName, BlockOp, BlockOutcome, Input, Persist, Stored};
 use redb::StorageBackend;
 use redb::backends::{FileBackend, InMemoryBackend};
-use relay::os::{folder_of, free_bytes, random_bytes, replace_file, sync_folder};
+use relay::os::{folder_of, free_bytes, open_file, random_bytes, replace_file, sync_folder};
 use std::collections::BTreeMap;
-use std::fs::OpenOptions;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -133,7 +132,7 @@ pub(super) fn open(
 }
 
 fn file_backend(path: &Path) -> Result<FileBackend, StorageError> {
-    let file = OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)?;
+    let file = open_file(path)?;
     // A power failure loses a new file, however often it was synced, unless its folder was synced too.
     sync_folder(folder_of(path))?;
     Ok(FileBackend::new(file))

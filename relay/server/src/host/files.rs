@@ -3,11 +3,12 @@
 use super::{HostError, LOG, RelayOptions};
 use crate::driver::DataDirectory;
 use crate::http::origin::PublicUrl;
-use crate::secret::{self, SecretOptions, Secrets};
+use crate::room_host;
+use crate::secret::{self, OwnUser, SecretOptions, Secrets};
 use node::wire::identity::Identity;
 use relay::broker::rooms::RoomRecords;
-use relay::os;
 use relay::tls::{self, CERTIFICATE_PATH, Certificates, Issuers};
+use relay::{os, system_user};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -31,12 +32,19 @@ pub(super) struct RelayFiles {
 pub(super) async fn open(data: &Path, options: &RelayOptions) -> Result<RelayFiles, HostError> {
     let directory = DataDirectory::open(&data.join("relay"))?;
     let path = directory.path();
+    // The folders of sleeping rooms, and of nodes that no longer run, are not opened.
+    os::make_private(&data.join(room_host::files::FOLDER));
+    for number in 1..=existing_nodes(data) {
+        DataDirectory::make_private(&node_folder(data, number));
+    }
+
     let records = RoomRecords::open(path)?;
-    let secrets = Arc::new(secrets(path, options, &records)?);
+    let secrets = Arc::new(secrets(path, options, &records).await?);
     let issuers = Issuers {
         origins: options.join.origins.clone(),
         authority: options.join.authority,
-        token: secrets.token(),
+        // The other relays of the same user have secrets of their own, and ask that user for none.
+        token: Some(secrets.token()).filter(|_| !secrets.admits_own_user()),
         mark: secrets.mark(CERTIFICATE_PATH.as_bytes()),
         from: options.listen.ip(),
     };
@@ -48,23 +56,30 @@ pub(super) async fn open(data: &Path, options: &RelayOptions) -> Result<RelayFil
     Ok(RelayFiles { identity: identity(path), directory, certificates, records, secrets, nodes })
 }
 
-fn secrets(directory: &Path, options: &RelayOptions, records: &RoomRecords) -> Result<Secrets, HostError> {
+async fn secrets(
+    directory: &Path,
+    options: &RelayOptions,
+    records: &RoomRecords,
+) -> Result<Secrets, HostError> {
     let RelayOptions { listen, public_url, secret_file, new_secret, join, .. } = options;
     let is_given = secret_file.is_some() || join.secret.is_some();
     let only_here = listen.ip().is_loopback() && public_url.is_none() && !is_given;
+    let own_user = match only_here {
+        true if system_user::is_recognised().await => OwnUser::NeedsNoSecret,
+        true => OwnUser::FindsSecret,
+        false => OwnUser::NeedsSecret,
+    };
+
     let has_one = is_given || secret::file_in(directory).exists();
     let has_join = !join.origins.is_empty();
-    if *new_secret && only_here {
-        return Err(HostError::NoSecret);
-    }
-    if has_join && !only_here && !has_one {
+    if has_join && own_user != OwnUser::NeedsNoSecret && !has_one {
         return Err(HostError::JoinNeedsSecret);
     }
     let options = SecretOptions {
         file: secret_file.as_deref(),
         link: join.secret.as_deref(),
         wants_new: *new_secret,
-        only_here,
+        own_user,
         is_joining: has_join && records.are_empty() && !records.is_of_mesh(),
     };
     Ok(Secrets::open(directory, options)?)

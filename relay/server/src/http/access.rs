@@ -17,6 +17,7 @@ use node::state_machine::{Author, Job, JobState};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::{Credential, Denial, Permission};
 use node::wire::minute::Minute;
+use relay::broker::Caller;
 use relay::os;
 use rooms::{Purpose, Status, Unserved};
 use std::collections::HashMap;
@@ -72,8 +73,8 @@ impl FromRequestParts<Shared> for Access {
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Access> {
         let room: RoomName = path_parameter(parts, 0).await?;
         let (node, permission) = admit(state, &room, &parts.headers).await?;
-        // Clients drop their token when redirected to another address, so the leader would refuse them.
-        if state.token.is_none() {
+        // Clients drop their token when redirected to another address, so the leader would refuse all but its own user.
+        if is_own_user(&parts.extensions) {
             redirect::to_leader(&node, parts).await?;
         }
         let client = Client::read(&parts.headers, node.id())?;
@@ -89,6 +90,11 @@ impl FromRequestParts<Shared> for Access {
             from: source(&parts.extensions),
         })
     }
+}
+
+/// Whether a request is from the system user who runs this server, and who needs no secret here.
+pub(super) fn is_own_user(extensions: &Extensions) -> bool {
+    extensions.get() == Some(&Caller::OwnUser)
 }
 
 /// The address that a request came from.

@@ -42,7 +42,7 @@ async fn issue(
 }
 
 fn check_secret(secrets: &Secrets, headers: &HeaderMap) -> ApiResult<()> {
-    let checked = secrets.token().map_or(Ok(()), |token| access::check_secret(&token, headers));
+    let checked = access::check_secret(&secrets.token(), headers);
     let mark = headers.get(MARK_HEADER).and_then(|mark| RoomToken::from_text(mark.to_str().ok()?));
     let is_revoked = match checked {
         Ok(()) => secrets.is_outdated(),

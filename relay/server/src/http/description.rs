@@ -78,7 +78,7 @@ pub struct Described {
 impl Described {
     pub fn new(state: &AppState) -> Described {
         let mut description = <Frame as utoipa::OpenApi>::openapi();
-        if state.token.is_some() {
+        if needs_token(state) {
             let token = "The token is the part of a link after the `#`, if that begins with `watch.`, `read.`, `contribute.` or `join.`. Otherwise it is the \
                          room's secret, and the token is derived from it:\n\n    \
                          printf %s \"$SECRET\" | b3sum --no-names --derive-key 'wordraft 2026 room token: member'\n\n\
@@ -168,7 +168,7 @@ impl Described {
     }
 
     fn require(&self, scope: &str, in_words: &str, operation: &mut Operation) {
-        if self.state.token.is_some() {
+        if needs_token(&self.state) {
             operation.security = Some(vec![SecurityRequirement::new(SECRET, [scope])]);
             let said = operation.description.take().map_or_else(String::new, |text| format!("{text}\n\n"));
             operation.description = Some(format!("{said}Requires {in_words}."));
@@ -183,6 +183,12 @@ impl Described {
         self.guard(required, operation);
         add_refusals(operation);
     }
+}
+
+/// Generated clients would otherwise demand a token of a relay's own user, who needs none.
+fn needs_token(state: &AppState) -> bool {
+    let admits_own_user = state.mesh.as_ref().is_some_and(|mesh| mesh.admits_own_user());
+    state.token.is_some() && !admits_own_user
 }
 
 fn add_refusals(operation: &mut Operation) {

@@ -10,7 +10,7 @@ use super::error::{ApiError, ApiResult};
 use super::joining::uncached;
 use super::keep_alive;
 use super::query::{NoParameters, Query};
-use super::rounds::{key_in, token};
+use super::rounds::{has_proof, key_in, token};
 use super::writers::Writers;
 use crate::driver::NodeHandle;
 use crate::quotas::{self, Contributor};
@@ -27,6 +27,7 @@ use bytes::{Bytes, BytesMut};
 use catalogue::{Round, RoundState};
 use futures_util::{Stream, StreamExt as _};
 use node::state_machine::Author;
+use node::wire::identity::RoomToken;
 use questions::fields::normalised;
 use relay::os;
 use serde::Deserialize;
@@ -57,7 +58,10 @@ impl FromRequestParts<Shared> for Pupil {
             parts.headers.get(header::AUTHORIZATION).and_then(access::bearer).and_then(HandInToken::parse);
         match &given {
             Some(given) => {
-                check_token(state, given, &room, path_parameter(parts, 1).await?)?;
+                // A relay on loopback had no secret before release 0.6.0, so its tokens have no proof. They still work for its own user.
+                let needs_no_proof = access::is_own_user(&parts.extensions) && !has_proof(given);
+                let secret = state.token.as_ref().filter(|_| !needs_no_proof);
+                check_token(secret, given, &room, path_parameter(parts, 1).await?)?;
                 access::check_room(state, &room).await?;
             }
             None => _ = Permit::from_request_parts(parts, state).await?,
@@ -84,10 +88,15 @@ fn wrong_link() -> ApiError {
         .hint("use the whole link, or ask for a new one")
 }
 
-fn check_token(state: &Shared, given: &HandInToken, room: &RoomName, round: u32) -> ApiResult<()> {
+fn check_token(
+    secret: Option<&RoomToken>,
+    given: &HandInToken,
+    room: &RoomName,
+    round: u32,
+) -> ApiResult<()> {
     // The time that it takes to compare hashes says nothing about the tokens.
     let hash = |token: &HandInToken| Hash::of(token.to_string().as_bytes());
-    if hash(given) != hash(&token(state.token.as_ref(), room, round, key_in(given), given.until)) {
+    if hash(given) != hash(&token(secret, room, round, key_in(given), given.until)) {
         return Err(wrong_link());
     }
     if (1..=os::now().as_millis() / 1000).contains(&given.until) {

@@ -97,7 +97,7 @@ pub struct AppState {
     pub room: RoomName,
     /// Set if this process is the relay.
     pub(crate) rooms: Option<Arc<RoomHost>>,
-    /// Verifies every request. `None` if the room has no secret.
+    /// Verifies every request. `None` on a node that has joined without the secret, and so answers only its own user.
     pub token: Option<RoomToken>,
     /// Set if the relay allows fault injection.
     pub chaos: Option<Arc<Chaos>>,

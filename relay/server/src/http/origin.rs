@@ -1,53 +1,99 @@
-//! Checks where a request comes from, before authentication: guards against CSRF, DNS rebinding and unexpected proxies.
+//! Checks where a request comes from, before authentication: guards against CSRF, DNS rebinding and unexpected proxies, and
+//! recognises the server's own user.
 
+use super::access::not_permitted;
 use super::error::{ApiError, ApiResult};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode, Version, header};
 use node::wire::host::{HOST_HEADER, is_loopback};
+use node::wire::identity::RoomToken;
+use relay::broker::Caller;
 use relay::broker::hub::Hub;
 pub use relay::entrance::{ParsePublicUrlError, PublicUrl};
+use relay::system_user::{self, Ends};
 use std::sync::Arc;
+use tokio::net::TcpStream;
 
 /// Exempt, because supervisors and load balancers have no secret, and may connect by any route.
 const HEALTH: [&str; 2] = ["/livez", "/readyz"];
 
+/// Whose requests reach the routes, which then check their tokens.
+#[derive(Clone, Debug, Default)]
+pub enum Audience {
+    /// Only the system user who runs the server. A node that has joined without the secret can check no token.
+    #[default]
+    OwnUser,
+    /// All users of this machine. A request by the server's own user that has no credential is given this token.
+    ThisMachine(RoomToken),
+    Anyone,
+}
+
 /// The policy for the origins of requests.
 #[derive(Clone, Debug, Default)]
 pub struct Admission {
-    /// Without a secret, the server trusts this machine and must refuse all others.
-    pub has_secret: bool,
+    pub audience: Audience,
     pub public_url: Option<PublicUrl>,
     /// Knows the other relays, if this is one.
     pub hub: Option<Arc<Hub>>,
 }
 
 impl Admission {
+    /// Otherwise the server trusts its own user's connections. It must then refuse all that a proxy or a foreign page sends through them.
+    fn needs_secret(&self) -> bool {
+        matches!(self.audience, Audience::Anyone)
+    }
+
+    /// Asks the system who has opened a connection, unless that makes no difference.
+    pub async fn identify(&self, stream: &TcpStream) -> Caller {
+        if !self.needs_secret()
+            && let Some(ends) = Ends::on_loopback(stream)
+            && system_user::owns_far_end(ends).await
+        {
+            return Caller::OwnUser;
+        }
+        Caller::Stranger
+    }
+
+    /// Tells the routes who is calling, and lends the relay's token to its own user. The request must have passed [`Admission::check`].
+    pub fn vouch<B>(&self, request: &mut Request<B>, caller: Caller) {
+        request.extensions_mut().insert(caller);
+        if let (Audience::ThisMachine(token), Caller::OwnUser) = (&self.audience, caller) {
+            let bearer =
+                || HeaderValue::try_from(format!("Bearer {}", token.to_text())).expect("it is ASCII");
+            request.headers_mut().entry(header::AUTHORIZATION).or_insert_with(bearer);
+        }
+    }
+
     /// The request's origin, if its page may use this server: it sends a token, or may have come from another relay of this cluster.
     ///
-    /// A relay has names that the others do not know, so in a room with a secret any origin counts. That is safe: a page needs the token
-    /// for everything, and browsers never add it themselves. Without a secret, only the ports of the relays on this machine count.
+    /// A relay has names that the others do not know, so where everyone needs a token, any origin counts. That is safe: a page needs the token
+    /// for everything, and browsers never add it themselves. Otherwise, only the ports of the relays on this machine count.
     pub fn allowed_origin(&self, headers: &HeaderMap) -> Option<HeaderValue> {
         let origin = headers.get(header::ORIGIN)?;
         let asks_to_send_token = text(headers, header::ACCESS_CONTROL_REQUEST_HEADERS)
             .is_some_and(|names| names.split(',').any(|name| name.trim() == header::AUTHORIZATION));
-        if self.has_secret && (asks_to_send_token || headers.contains_key(header::AUTHORIZATION)) {
+        if self.needs_secret() && (asks_to_send_token || headers.contains_key(header::AUTHORIZATION)) {
             return Some(origin.clone());
         }
         let relays = self.hub.as_ref()?.addresses();
         let (_, host) = origin.to_str().ok()?.split_once("://")?;
         let has_port = |relay: &String| relay.rsplit(':').next() == host.rsplit(':').next();
-        let is_allowed = |relay| self.has_secret || is_loopback(host) && has_port(relay);
+        let is_allowed = |relay| self.needs_secret() || is_loopback(host) && has_port(relay);
         relays.iter().any(is_allowed).then(|| origin.clone())
     }
 
-    /// Refuses cross-site requests and, if the room has no secret, all requests from other machines.
-    pub fn check<B>(&self, request: &Request<B>) -> ApiResult<()> {
+    /// Refuses cross-site requests and, if the server trusts its own user, all requests from other machines.
+    pub fn check<B>(&self, request: &Request<B>, caller: Caller) -> ApiResult<()> {
         if HEALTH.contains(&request.uri().path()) {
             return Ok(());
         }
         let headers = request.headers();
         let is_of_this_machine = text(headers, HeaderName::from_static(HOST_HEADER)).is_none_or(is_loopback);
-        if !self.has_secret && (!is_of_this_machine || is_proxied(request.version(), headers)) {
+        if !self.needs_secret() && (!is_of_this_machine || is_proxied(request.version(), headers)) {
             return Err(behind_proxy());
+        }
+        if matches!(self.audience, Audience::OwnUser) && caller == Caller::Stranger {
+            let refusal = not_permitted("this address answers only the user who started the program");
+            return Err(refusal.hint("ask the relay instead, with a link to the room"));
         }
         // The browser's same-origin policy protects reads. It does not cover WebSockets, which open with a GET.
         let changes = !request.method().is_safe() || headers.contains_key(header::UPGRADE);
@@ -59,10 +105,10 @@ impl Admission {
         Err(ApiError::wrong_origin())
     }
 
-    /// Only browsers send `origin`. Without a secret, `host` must be a loopback name, to prevent DNS rebinding.
+    /// Only browsers send `origin`. If the own user needs no secret, `host` must be a loopback name, to prevent DNS rebinding.
     /// `opened_at` is the host of a local development server; browsers do not let other pages set that header.
     fn may_connect(&self, origin: Option<&str>, host: Option<&str>, opened_at: Option<&str>) -> bool {
-        if !self.has_secret && !host.is_none_or(is_loopback) {
+        if !self.needs_secret() && !host.is_none_or(is_loopback) {
             return false;
         }
         let Some(origin) = origin else { return true };
@@ -95,7 +141,7 @@ pub fn is_proxied(version: Version, headers: &HeaderMap) -> bool {
 }
 
 fn behind_proxy() -> ApiError {
-    let message = "this request came through a proxy, and the server has no secret to protect it";
+    let message = "this request came through a proxy, and the server is meant for this computer only";
     ApiError::new(StatusCode::FORBIDDEN, "behind_proxy", message).hint(
         "start it with --public-url https://HOST, the address of the proxy, and use the link that it prints",
     )
@@ -106,7 +152,40 @@ mod tests {
     use super::*;
 
     fn with_secret(public_url: Option<&str>) -> Admission {
-        Admission { has_secret: true, public_url: public_url.map(|url| url.parse().unwrap()), hub: None }
+        Admission {
+            audience: Audience::Anyone,
+            public_url: public_url.map(|url| url.parse().unwrap()),
+            hub: None,
+        }
+    }
+
+    fn on_loopback() -> Admission {
+        Admission { audience: Audience::ThisMachine(RoomToken::member("sesame")), ..Admission::default() }
+    }
+
+    #[test]
+    fn only_the_own_user_without_a_credential_is_lent_the_token() {
+        let lent = format!("Bearer {}", RoomToken::member("sesame").to_text());
+        for (caller, shown, expected) in [
+            (Caller::OwnUser, None, Some(lent.as_str())),
+            (Caller::OwnUser, Some("Bearer invitation"), Some("Bearer invitation")),
+            (Caller::Stranger, None, None),
+        ] {
+            let mut request = Request::new(());
+            request.headers_mut().extend(shown.map(|shown| (header::AUTHORIZATION, shown.parse().unwrap())));
+            on_loopback().vouch(&mut request, caller);
+            assert_eq!(text(request.headers(), header::AUTHORIZATION), expected, "{caller:?}");
+        }
+    }
+
+    #[test]
+    fn a_node_without_the_secret_gives_other_users_only_its_health() {
+        for (path, expected) in
+            [("/api/v1/rooms/lobby/documents", false), ("/metrics", false), ("/readyz", true)]
+        {
+            let request = Request::get(path).body(()).unwrap();
+            assert_eq!(Admission::default().check(&request, Caller::Stranger).is_ok(), expected, "{path}");
+        }
     }
 
     #[track_caller]
@@ -149,8 +228,8 @@ mod tests {
         ] {
             let request = Request::put("/").header(header::ORIGIN, "https://app.example").header(name, value);
             let request = request.header(header::HOST, "127.0.0.1").body(()).unwrap();
-            assert_eq!(with_secret(None).check(&request).is_ok(), has_token, "{value}");
-            assert!(Admission::default().check(&request).is_err(), "{value}");
+            assert_eq!(with_secret(None).check(&request, Caller::OwnUser).is_ok(), has_token, "{value}");
+            assert!(on_loopback().check(&request, Caller::OwnUser).is_err(), "{value}");
         }
     }
 
@@ -209,10 +288,10 @@ mod tests {
             for (name, value) in headers {
                 request = request.header(*name, *value);
             }
-            admission.check(&request.body(()).unwrap()).map_err(|error| error.code())
+            admission.check(&request.body(()).unwrap(), Caller::OwnUser).map_err(|error| error.code())
         };
         let refused = Err("behind_proxy");
-        let open = Admission::default();
+        let open = on_loopback();
         for (name, value) in [
             ("forwarded", "for=192.0.2.1"),
             ("x-forwarded-for", "127.0.0.1"),

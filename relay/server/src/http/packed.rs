@@ -10,7 +10,8 @@ use flate2::read::{GzDecoder, GzEncoder};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::io::Read;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
+use tokio::sync::OnceCell;
 
 /// From this level on, zlib-rs searches for longer matches, which saves 1%. Level 9 takes twice as long for little more.
 const LEVEL: Compression = Compression::new(7);
@@ -20,8 +21,8 @@ const THOROUGH_BYTES_MAX: usize = 8 << 20;
 
 const BROTLI_BUFFER_BYTES: usize = 64 << 10;
 
-/// By the hash of the original.
-static CONVERTED: LazyLock<Mutex<HashMap<Hash, Bytes>>> = LazyLock::new(Mutex::default);
+/// By the hash of the original. A class opens the page at once, so requests wait for a conversion that is under way.
+static CONVERTED: LazyLock<Mutex<HashMap<Hash, Arc<OnceCell<Bytes>>>>> = LazyLock::new(Mutex::default);
 
 /// Whether the client accepts a content coding (RFC 9110, 12.5.3).
 pub fn is_taken(request: &HeaderMap, wanted: &str) -> bool {
@@ -35,35 +36,40 @@ pub fn is_taken(request: &HeaderMap, wanted: &str) -> bool {
 
 pub async fn to_gzip(content: Bytes) -> Option<Bytes> {
     let level = if content.len() <= THOROUGH_BYTES_MAX { LEVEL } else { Compression::fast() };
-    convert(Hash::of(&content), GzEncoder::new(std::io::Cursor::new(content), level)).await
+    convert(Hash::of(&content), move || GzEncoder::new(std::io::Cursor::new(content), level)).await
 }
 
 pub async fn from_gzip(packed: &'static [u8]) -> Option<Bytes> {
-    convert(Hash::of(packed), GzDecoder::new(packed)).await
+    convert(Hash::of(packed), move || GzDecoder::new(packed)).await
 }
 
 pub async fn from_brotli(packed: &'static [u8]) -> Option<Bytes> {
-    convert(Hash::of(packed), brotli::Decompressor::new(packed, BROTLI_BUFFER_BYTES)).await
+    convert(Hash::of(packed), move || brotli::Decompressor::new(packed, BROTLI_BUFFER_BYTES)).await
 }
 
-async fn convert(original: Hash, mut converter: impl Read + Send + 'static) -> Option<Bytes> {
-    if let Some(converted) = CONVERTED.lock().get(&original) {
+async fn convert<R: Read>(original: Hash, converter: impl FnOnce() -> R + Send + 'static) -> Option<Bytes> {
+    let cell = CONVERTED.lock().entry(original).or_default().clone();
+    if let Some(converted) = cell.get() {
         return Some(converted.clone());
     }
 
     let read = move || {
         let mut converted = Vec::new();
-        converter.read_to_end(&mut converted).map(|_| Bytes::from(converted))
+        converter().read_to_end(&mut converted).map(|_| Bytes::from(converted))
     };
-    let converted = tokio::task::spawn_blocking(read).await.ok()?.ok()?;
-    CONVERTED.lock().insert(original, converted.clone());
-    Some(converted)
+    // In a task of its own, the conversion is not started again if the first client hangs up.
+    let conversion = tokio::spawn(async move {
+        cell.get_or_try_init(async || tokio::task::spawn_blocking(read).await?).await.cloned()
+    });
+    conversion.await.ok()?.ok()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use axum::http::HeaderValue;
+    use futures_util::future::join_all;
+    use std::sync::atomic::{AtomicUsize, Ordering};
 
     #[test]
     fn gzip_is_sent_only_if_accepted() {
@@ -79,5 +85,17 @@ mod tests {
             assert_eq!(is_taken(&headers, "gzip"), expected, "{accepted}");
         }
         assert!(!is_taken(&HeaderMap::new(), "gzip"));
+    }
+
+    #[tokio::test]
+    async fn simultaneous_requests_share_one_conversion() {
+        static CONVERSIONS: AtomicUsize = AtomicUsize::new(0);
+        let converter = || {
+            CONVERSIONS.fetch_add(1, Ordering::Relaxed);
+            &b"converted"[..]
+        };
+        let answers = join_all((0..30).map(|_| convert(Hash::of(b"the page of a class"), converter))).await;
+        assert_eq!(answers, vec![Some(Bytes::from("converted")); 30]);
+        assert_eq!(CONVERSIONS.load(Ordering::Relaxed), 1);
     }
 }

@@ -95,7 +95,7 @@ async fn file_response(name: &str, file: File, request: &HeaderMap, is_of_room: 
         INDEX | LAB => headers.extend(policy_of(&file.plain().await?)),
         _ => {}
     }
-    if request.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes() == tag.as_bytes()) {
+    if is_cached(request, &tag) {
         return Some((StatusCode::NOT_MODIFIED, headers).into_response());
     }
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type(name)));
@@ -109,6 +109,13 @@ async fn file_response(name: &str, file: File, request: &HeaderMap, is_of_room: 
         file.plain().await?
     };
     Some((headers, body).into_response())
+}
+
+/// Whether `If-None-Match` lists this tag. A proxy may have made it weak (RFC 9110, 13.1.2).
+fn is_cached(request: &HeaderMap, tag: &str) -> bool {
+    let lists = request.get_all(header::IF_NONE_MATCH).iter().filter_map(|value| value.to_str().ok());
+    let mut known = lists.flat_map(|list| list.split(',')).map(str::trim);
+    known.any(|known| known == "*" || known.strip_prefix("W/").unwrap_or(known) == tag)
 }
 
 fn content_type(name: &str) -> &'static str {
@@ -227,6 +234,20 @@ mod tests {
         assert!(is_hashed("app-123456789abcdef.js"));
         assert!(!is_hashed("worker_loader.js"));
         assert!(!is_hashed("index.html"));
+    }
+
+    #[test]
+    fn a_tag_matches_when_it_is_weak_or_in_a_list() {
+        for (known, expected) in [
+            (r#""a""#, true),
+            (r#"W/"a""#, true),
+            (r#""b", W/"a""#, true),
+            ("*", true),
+            (r#"W/"a-br""#, false),
+        ] {
+            let request = HeaderMap::from_iter([(header::IF_NONE_MATCH, HeaderValue::from_static(known))]);
+            assert_eq!(is_cached(&request, r#""a""#), expected, "{known}");
+        }
     }
 
     #[test]

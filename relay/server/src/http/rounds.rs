@@ -27,7 +27,7 @@ const TAG_DIGITS: usize = 24;
 /// The hexadecimal digits of a round's key, with which its tags begin.
 const KEY_DIGITS: usize = 16;
 
-/// A relay without a secret lets everyone do everything, so its tokens only name a round.
+/// Without a secret, a token only names a round, and works only for the server's own user.
 pub(super) fn token(
     secret: Option<&RoomToken>,
     room: &RoomName,
@@ -42,6 +42,10 @@ pub(super) fn token(
         token.tag += &proof[..TAG_DIGITS];
     }
     token
+}
+
+pub(super) fn has_proof(token: &HandInToken) -> bool {
+    token.tag.len() >= TAG_DIGITS
 }
 
 /// The key that a token claims. The rounds of release 0.4.0 have none.

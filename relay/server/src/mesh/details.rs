@@ -3,12 +3,14 @@
 //! They are JSON in the WebSocket's text messages.
 
 use super::problems::log;
+use super::socket::Socket;
 use super::{LOG, Mesh, MeshOptions, RelayDetails};
 use crate::driver::{NodeEnd, NodeHandle};
 use crate::http::node_stopped;
 use base::ids::{Hash, RelayId};
 use node::api::Problem;
 use parking_lot::Mutex;
+use relay::broker::Caller;
 use relay::broker::TICK;
 use rooms::Report;
 use serde::{Deserialize, Serialize};
@@ -32,8 +34,9 @@ pub(super) struct Details {
 /// The relay at the far end of a link.
 pub(super) struct Peer {
     pub relay: RelayId,
-    /// Otherwise, the link stands because of the former secret of one of the two.
+    /// Otherwise, the link stands because of the former secret of one of the two, or because one user runs both.
     pub has_same_secret: bool,
+    pub far_user: Caller,
     is_encrypted: bool,
     details: Mutex<Option<Details>>,
     /// What this link has carried about the rooms.
@@ -54,8 +57,16 @@ impl Details {
 }
 
 impl Peer {
-    pub fn new(relay: RelayId, has_same_secret: bool, is_encrypted: bool) -> Peer {
-        Peer { relay, has_same_secret, is_encrypted, details: Mutex::default(), sent: Box::default() }
+    pub fn new(relay: RelayId, has_same_secret: bool, socket: &Socket) -> Peer {
+        let Socket { far_user, is_encrypted, .. } = *socket;
+        Peer {
+            relay,
+            has_same_secret,
+            far_user,
+            is_encrypted,
+            details: Mutex::default(),
+            sent: Box::default(),
+        }
     }
 
     pub fn problems(&self) -> Vec<Problem> {
@@ -124,11 +135,7 @@ impl Mesh {
     /// This relay's details as a message to `peer`.
     pub(super) fn details_for(&self, peer: &Peer) -> String {
         let MeshOptions { secrets, authority, .. } = &self.options;
-        // Without a secret, any user of this machine could link.
-        let may_have_key = peer.is_encrypted
-            && peer.has_same_secret
-            && !secrets.is_outdated()
-            && secrets.current().is_some();
+        let may_have_key = peer.is_encrypted && peer.has_same_secret && !secrets.is_outdated();
         let authority = authority.as_ref().filter(|_| may_have_key);
         let authority_key = authority.and_then(|authority| authority.seal(secrets.key()));
         let problems = self.own_details.borrow().problems.clone();

@@ -10,8 +10,9 @@ use base::backoff::Backoff;
 use base::ids::RelayId;
 use base::rng::Rng;
 use node::wire::host::is_loopback;
-use relay::broker::{MESH_VERSION, TICK};
+use relay::broker::{Caller, MESH_VERSION, TICK};
 use relay::os::random_bytes;
+use relay::system_user::{self, Ends};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -113,7 +114,12 @@ impl Mesh {
         let raw = driver::dial(address, &path, self.options.pinned).await;
         let raw = raw.map_err(|error| MeshError::of_dialling(error.to_string()))?;
         let local = raw.get_ref().get_ref().local_addr().ok();
-        Ok((Socket::dialled(raw), local))
+
+        let far_user = match Ends::on_loopback(raw.get_ref().get_ref()) {
+            Some(ends) if self.admits_own_user() && system_user::owns_far_end(ends).await => Caller::OwnUser,
+            Some(_) | None => Caller::Stranger,
+        };
+        Ok((Socket::dialled(raw, far_user), local))
     }
 
     /// Finds out which relay answers at a settled address. A whole handshake could replace a working link.

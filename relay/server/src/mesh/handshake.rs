@@ -2,6 +2,9 @@
 //!
 //! Both send a [`Greeting`]. The dialling relay then sends its [`Credentials`], and the other answers with its own only if they are
 //! valid, so that a stranger gets nothing to guess the secret from.
+//!
+//! Relays that let their own user in without a secret have each generated another one. If the system confirms that one user runs both,
+//! they use [`OWN_USERS_SECRET`] instead.
 
 use super::Mesh;
 use super::details::Peer;
@@ -12,11 +15,17 @@ use base::ids::{Hash, RelayId, RoomName};
 use base::limits;
 use node::wire::identity::{Nonce, Proof, PublicKey, RoomToken};
 use node::wire::session::Refusal;
-use relay::broker::MESH_VERSION;
 use relay::broker::hub::PeerLink;
+use relay::broker::{Caller, MESH_VERSION};
 use relay::os::random_bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+
+/// It is no secret, and counts only between relays of one user. A relay of release 0.5.0 on loopback has this one.
+const OWN_USERS_SECRET: &str = "";
+
+/// The current secret, [`OWN_USERS_SECRET`] and the former one. More tags would let a stranger try more secrets at once.
+const SECRETS_MAX: usize = 3;
 
 pub(super) enum Answered {
     Myself,
@@ -41,7 +50,7 @@ struct Greeting {
 struct Credentials {
     /// A signature of both greetings.
     proof: Proof,
-    /// A MAC of both greetings for each secret that the relay has: the current one, and possibly the previous. The last is the
+    /// A MAC of both greetings for each secret that the relay has: the current one first. The last is the
     /// [mark](crate::secret::Secrets::mark) of the current one.
     tags: Vec<RoomToken>,
 }
@@ -67,10 +76,10 @@ impl Mesh {
         if self.is_myself(&other)? {
             return Ok(Answered::Myself);
         }
-        send(socket, &self.credentials(&own, &other)).await?;
+        send(socket, &self.credentials(&own, &other, socket.far_user)).await?;
         let answer: Answer = receive(socket).await?;
         let (credentials, is_linked) = answer.map_err(|text| Rejection::from_text(&text))?;
-        let peer = self.verify(&credentials, &other, &own, socket.is_encrypted)?;
+        let peer = self.verify(&credentials, &other, &own, socket)?;
         Ok(Answered::Relay { peer, is_linked })
     }
 
@@ -87,7 +96,7 @@ impl Mesh {
             return Ok(None);
         }
         let credentials: Credentials = receive(socket).await?;
-        let linked = self.verify(&credentials, &other, &own, socket.is_encrypted).and_then(|peer| {
+        let linked = self.verify(&credentials, &other, &own, socket).and_then(|peer| {
             self.was_dialled_at(&other.address);
             match self.hub.link(peer.relay, false) {
                 Ok(link) => Ok(Some((peer, link))),
@@ -96,7 +105,7 @@ impl Mesh {
             }
         });
         let answer: Answer = match &linked {
-            Ok(link) => Ok((self.credentials(&own, &other), link.is_some())),
+            Ok(link) => Ok((self.credentials(&own, &other, socket.far_user), link.is_some())),
             Err(rejection) => Err(rejection.to_string()),
         };
         send(socket, &answer).await?;
@@ -129,16 +138,18 @@ impl Mesh {
     }
 
     /// The tokens that admit this relay, the current one first. A secret that has been replaced admits only known relays.
-    fn tokens(&self, relay: RelayId) -> Vec<RoomToken> {
+    fn tokens(&self, relay: RelayId, far_user: Caller) -> Vec<RoomToken> {
         let secrets = &self.options.secrets;
         let is_known = self.hub.knows(relay);
         let current = (is_known || !secrets.is_outdated()).then_some(secrets.key());
-        current.into_iter().chain(secrets.former().filter(|_| is_known)).map(RoomToken::member).collect()
+        let of_own_user = (far_user == Caller::OwnUser).then_some(OWN_USERS_SECRET);
+        let former = secrets.former().filter(|_| is_known);
+        [current, of_own_user, former].into_iter().flatten().map(RoomToken::member).collect()
     }
 
-    fn credentials(&self, own: &Greeting, other: &Greeting) -> Credentials {
+    fn credentials(&self, own: &Greeting, other: &Greeting, far_user: Caller) -> Credentials {
         let statement = statement(own, other);
-        let tokens = self.tokens(other.relay());
+        let tokens = self.tokens(other.relay(), far_user);
         let mark = self.options.secrets.mark(&statement);
         Credentials {
             proof: self.options.identity.prove(&own.room, &statement),
@@ -152,14 +163,15 @@ impl Mesh {
         Credentials { proof, tags }: &Credentials,
         other: &Greeting,
         own: &Greeting,
-        is_encrypted: bool,
+        socket: &Socket,
     ) -> Result<Peer, Rejection> {
         let (statement, secrets) = (statement(other, own), &self.options.secrets);
         if !other.key.verify(&own.room, &statement, proof) {
             return Err(Rejection::Other(Refusal::BadProof.to_string()));
         }
-        let is_shown = |token: &RoomToken| tags.iter().take(2).any(|tag| token.tag(&statement).admits(tag));
-        if !self.tokens(other.relay()).iter().any(is_shown) {
+        let is_shown =
+            |token: &RoomToken| tags.iter().take(SECRETS_MAX).any(|tag| token.tag(&statement).admits(tag));
+        if !self.tokens(other.relay(), socket.far_user).iter().any(is_shown) {
             let is_revoked = tags.last().is_some_and(|mark| secrets.is_revoked_mark(mark, &statement));
             return Err(if is_revoked { Rejection::RevokedSecret } else { Rejection::OtherSecret });
         }
@@ -168,7 +180,7 @@ impl Mesh {
         if has_same_secret {
             secrets.confirm();
         }
-        Ok(Peer::new(other.relay(), has_same_secret, is_encrypted))
+        Ok(Peer::new(other.relay(), has_same_secret, socket))
     }
 }
 

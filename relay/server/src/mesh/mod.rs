@@ -25,7 +25,7 @@ use address::{Guess, OwnAddress};
 use axum::Router;
 use axum::extract::ws::WebSocketUpgrade;
 use axum::extract::ws::rejection::WebSocketUpgradeRejection;
-use axum::extract::{ConnectInfo, State};
+use axum::extract::{ConnectInfo, Extension, State};
 use axum::response::Response;
 use axum::routing::any;
 use base::ids::{RelayId, RoomName};
@@ -36,6 +36,7 @@ use node::wire::fragment::Fingerprint;
 use node::wire::identity::Identity;
 use parking_lot::Mutex;
 use rejection::{MeshError, Rejection};
+use relay::broker::Caller;
 use relay::broker::hub::{Hub, PeerLink};
 use relay::os::random_bytes;
 use relay::tls::SharedAuthority;
@@ -154,6 +155,10 @@ impl Mesh {
         tokio::join!(self.clone().dial_all(), self.publish_details(&nodes));
     }
 
+    pub fn admits_own_user(&self) -> bool {
+        self.options.secrets.admits_own_user()
+    }
+
     fn handshake_time_max(&self) -> Duration {
         self.hub.timeout_scale().of(limits::HANDSHAKE_TIME_MAX)
     }
@@ -173,6 +178,7 @@ impl Mesh {
 async fn upgrade(
     State((mesh, is_encrypted)): State<(Arc<Mesh>, bool)>,
     ConnectInfo(from): ConnectInfo<SocketAddr>,
+    Extension(caller): Extension<Caller>,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> ApiResult<Response> {
     let upgrade = upgrade.map_err(|rejection| {
@@ -181,7 +187,7 @@ async fn upgrade(
     })?;
     let mut share = handshake_share(&mesh.handshakes, from).await?;
     Ok(limited(upgrade).on_upgrade(move |socket| async move {
-        let mut socket = Socket::accepted(socket, is_encrypted);
+        let mut socket = Socket::accepted(socket, is_encrypted, caller);
         let answered = tokio::select! {
             answered = timeout(mesh.handshake_time_max(), mesh.answer(&mut socket)) => answered,
             () = share.evicted() => return,

@@ -4,6 +4,7 @@ use super::rejection::Rejection;
 use super::{LOG, Mesh};
 use base::ids::RelayId;
 use node::api::{Problem, ProblemCode};
+use relay::broker::Caller;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The known relays, with their addresses, or else their ids.
@@ -35,7 +36,7 @@ impl Mesh {
         }
         for (relay, peer) in self.linked_peers() {
             let name = names.get(&relay).cloned().unwrap_or_else(|| relay.to_string());
-            if !peer.has_same_secret {
+            if !peer.has_same_secret && peer.far_user == Caller::Stranger {
                 let message = format!(
                     "The relay {name} has another secret than this one. They can link for only 24 hours after the change."
                 );
@@ -63,7 +64,7 @@ impl Mesh {
     }
 
     fn authority_at_risk(&self, names: &Names) -> Option<Problem> {
-        if !self.uses_authority() || self.options.secrets.current().is_none() || names.len() < 2 {
+        if !self.uses_authority() || self.admits_own_user() || names.len() < 2 {
             return None;
         }
         let has_key = |relay: RelayId| self.details(relay).is_some_and(|details| details.has_authority);

@@ -13,9 +13,9 @@ use futures_util::{Sink, SinkExt as _, Stream, StreamExt as _};
 use node::wire::cutter::Cutter;
 use node::wire::pieces::{Arrived, Joiner, SIGN_OF_LIFE};
 use node::wire::session::Refusal;
-use relay::broker::Message;
 use relay::broker::hub::PeerLink;
 use relay::broker::mailbox::pass;
+use relay::broker::{Caller, Message};
 use std::pin::Pin;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_tungstenite::{MaybeTlsStream, tungstenite};
@@ -35,28 +35,30 @@ pub(super) struct Socket {
     outgoing: Outgoing,
     incoming: Incoming,
     pub is_encrypted: bool,
+    /// Who runs the relay at the far end.
+    pub far_user: Caller,
 }
 
 impl Socket {
-    pub fn accepted(socket: WebSocket, is_encrypted: bool) -> Socket {
+    pub fn accepted(socket: WebSocket, is_encrypted: bool, far_user: Caller) -> Socket {
         let wrap: fn(Payload) -> ws::Message = |payload| match payload {
             Payload::Binary(bytes) => ws::Message::Binary(bytes),
             Payload::Text(text) => ws::Message::Text(text.into()),
         };
-        Socket::new(socket, is_encrypted, wrap, |message| match message {
+        Socket::new(socket, is_encrypted, far_user, wrap, |message| match message {
             ws::Message::Binary(bytes) => Some(Payload::Binary(bytes)),
             ws::Message::Text(text) => Some(Payload::Text(text.as_str().to_owned())),
             _ => None,
         })
     }
 
-    pub fn dialled(socket: Raw) -> Socket {
+    pub fn dialled(socket: Raw, far_user: Caller) -> Socket {
         let is_encrypted = !matches!(socket.get_ref(), MaybeTlsStream::Plain(_));
         let wrap: fn(Payload) -> tungstenite::Message = |payload| match payload {
             Payload::Binary(bytes) => tungstenite::Message::Binary(bytes),
             Payload::Text(text) => tungstenite::Message::Text(text.into()),
         };
-        Socket::new(socket, is_encrypted, wrap, |message| match message {
+        Socket::new(socket, is_encrypted, far_user, wrap, |message| match message {
             tungstenite::Message::Binary(bytes) => Some(Payload::Binary(bytes)),
             tungstenite::Message::Text(text) => Some(Payload::Text(text.as_str().to_owned())),
             _ => None,
@@ -66,6 +68,7 @@ impl Socket {
     fn new<M: Send + 'static, E: Send + 'static>(
         socket: impl Sink<M> + Stream<Item = Result<M, E>> + Send + 'static,
         is_encrypted: bool,
+        far_user: Caller,
         wrap: fn(Payload) -> M,
         unwrap: fn(M) -> Option<Payload>,
     ) -> Socket {
@@ -73,7 +76,7 @@ impl Socket {
         let outgoing = sink.sink_map_err(|_| MeshError::Broken).with(move |payload| ready(Ok(wrap(payload))));
         let messages = stream.take_while(|message| ready(message.is_ok()));
         let incoming = messages.filter_map(move |message| ready(message.ok().and_then(unwrap)));
-        Socket { outgoing: Box::pin(outgoing), incoming: incoming.boxed().peekable(), is_encrypted }
+        Socket { outgoing: Box::pin(outgoing), incoming: incoming.boxed().peekable(), is_encrypted, far_user }
     }
 
     pub async fn send(&mut self, message: Vec<u8>) -> Result<(), MeshError> {

@@ -36,10 +36,9 @@ impl Folder {
 }
 
 #[test]
-fn loopback_needs_none_and_others_keep_theirs() {
+fn a_generated_secret_is_kept_wherever_the_relay_listens() {
     let (folder, none) = (Folder::new(), SecretOptions::default());
-    assert_eq!(folder.open(SecretOptions { only_here: true, ..none }).current(), None);
-    let made = folder.open(none);
+    let made = folder.open(SecretOptions { own_user: OwnUser::NeedsNoSecret, ..none });
     assert_eq!(made.key().len(), 26);
     assert_eq!(made.file, Some(file_in(folder.0.path())));
     assert_eq!(folder.open(none).key(), made.key());
@@ -47,6 +46,15 @@ fn loopback_needs_none_and_others_keep_theirs() {
     assert_ne!(new.key(), made.key());
     assert_eq!(new.former(), Some(made.key()));
     assert_eq!(folder.open(none).key(), new.key());
+}
+
+#[test]
+fn only_a_relay_whose_user_needs_no_secret_starts_without_saving_it() {
+    let folder = Folder::new();
+    let unwritable = folder.0.path().join("missing");
+    let open = |own_user| Secrets::open(&unwritable, SecretOptions { own_user, ..SecretOptions::default() });
+    assert_eq!(open(OwnUser::NeedsNoSecret).unwrap().key().len(), 26);
+    assert!(matches!(open(OwnUser::NeedsSecret), Err(SecretError::Unwritable { .. })));
 }
 
 #[test]

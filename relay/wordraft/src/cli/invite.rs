@@ -95,19 +95,35 @@ async fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Res
         }
         Some(Pass::Invitation(own)) if own.permission() == Permission::Manage => {
             if let Some(limit) = own.until().filter(|limit| until > Some(*limit)) {
-                let message = format!("this link expires on {}, and cannot create one that lasts longer", limit.in_words());
+                let message = format!(
+                    "this link expires on {}, and cannot create one that lasts longer",
+                    limit.in_words()
+                );
                 return Err(Failure::not_allowed(message).hint("choose an earlier time with --until"));
             }
-            let query = until.map(|until| format!("?until={}", until.time().as_millis() / 1000)).unwrap_or_default();
-            let InvitationList { invitations } = client::of(link)?.get(&format!("invitations{query}")).await?;
-            let mut passes = invitations.iter().filter_map(|invitation| Pass::parse(invitation));
-            Ok(passes.find(|pass| pass.credential().permission() == permission))
+            from_relay(link, permission, until).await
         }
-        Some(Pass::Invitation(_)) => Err(Failure::not_allowed("only a link that manages the room can create other links")
-            .hint("ask a person who has the room's secret, or such a link")),
-        None => Err(Failure::usage("this room has no secret, so there are no such links")
-            .hint("use the complete link with --relay, or --secret-file. Relays on a public address always have a secret")),
+        Some(Pass::Invitation(_)) => {
+            Err(Failure::not_allowed("only a link that manages the room can create other links")
+                .hint("ask a person who has the room's secret, or such a link"))
+        }
+        None => from_relay(link, permission, until).await,
     }
+}
+
+async fn from_relay(
+    link: &Link,
+    permission: Permission,
+    until: Option<Minute>,
+) -> Result<Option<Pass>, Failure> {
+    let query = until.map(|until| format!("?until={}", until.time().as_millis() / 1000)).unwrap_or_default();
+    let InvitationList { invitations } = client::of(link)?.get(&format!("invitations{query}")).await?;
+    let mut passes = invitations.iter().filter_map(|invitation| Pass::parse(invitation));
+    let Some(pass) = passes.find(|pass| pass.credential().permission() == permission) else {
+        let failure = Failure::usage("this server does not have the secret, so it cannot make such a link");
+        return Err(failure.hint("use the relay's link with --relay"));
+    };
+    Ok(Some(pass))
 }
 
 /// Black on white in any terminal theme: some phones cannot read inverted codes.

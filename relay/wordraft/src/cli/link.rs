@@ -5,7 +5,9 @@ use node::wire::fragment::{Fingerprint, Fragment, Pass};
 use node::wire::invitation::Credential;
 use node::wire::link::{ParseLinkError, RoomLink};
 use std::fmt;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::str::FromStr;
+use url::{Host, Url};
 
 pub const DEFAULT: &str = "http://127.0.0.1:3000/r/lobby";
 
@@ -81,6 +83,18 @@ impl Link {
     /// `HOST:PORT` of each relay.
     pub fn hosts(&self) -> impl Iterator<Item = &str> {
         self.origins.iter().filter_map(|origin| Some(origin.split_once("://")?.1))
+    }
+
+    /// The link's address, if a relay without options could serve it on this computer.
+    pub fn local_address(&self) -> Option<SocketAddr> {
+        let [origin] = self.origins() else { return None };
+        let url = Url::parse(origin).ok().filter(|url| url.scheme() == "http")?;
+        let ip = match url.host()? {
+            Host::Domain(name) => (name == "localhost").then_some(Ipv4Addr::LOCALHOST)?.into(),
+            Host::Ipv4(ip) => ip.into(),
+            Host::Ipv6(ip) => ip.into(),
+        };
+        Some(SocketAddr::new(ip, url.port_or_known_default()?)).filter(|address| address.ip().is_loopback())
     }
 
     pub fn room(&self) -> &RoomName {

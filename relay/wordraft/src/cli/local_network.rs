@@ -31,7 +31,7 @@ impl Search {
         let secret = self.secret_file.as_deref().map(read_secret).transpose()?;
         let searches = self.mdns && given.is_default();
         if !searches {
-            let link = given.clone().or_pass(secret);
+            let link = super::own_relay::resolve(given.clone().or_pass(secret))?;
             let Some(room) = &self.room else { return Ok(link) };
             return super::rooms::link_to(&link, room).await;
         }

@@ -36,6 +36,7 @@ mod node;
 mod open;
 mod other_cluster;
 mod output;
+mod own_relay;
 mod preview;
 mod progress;
 mod project;

@@ -29,7 +29,7 @@ pub struct Arguments {
     /// Also answer the HTTP API on this address
     #[arg(long, value_name = "ADDRESS")]
     http: Option<SocketAddr>,
-    /// The node's public URL, behind a proxy. The room needs a secret
+    /// The node's public URL, behind a proxy. The link must have the secret
     #[arg(long, value_name = "URL", requires = "http")]
     public_url: Option<PublicUrl>,
     /// Number of threads for counting [default: one per core]

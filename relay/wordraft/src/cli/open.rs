@@ -7,20 +7,29 @@ use super::failure::Failure;
 use super::link::Link;
 use super::output::{Output, printable};
 use super::project::{self, Project};
-use super::{Global, client, local_network, relay, signals};
+use super::{Global, client, local_network, own_relay, relay, signals};
 use api::client::{Request, StatusCode};
 use api::{Options, Submission};
 use local::Input;
 use server::api::ClusterView;
-use std::net::{Ipv4Addr, SocketAddr};
+use server::host::OwnUser;
+use server::one_time_link::OneTimeLink;
+use std::net::{SocketAddr, TcpListener};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::time::Duration;
 use tokio::net::TcpStream;
-use url::{Host, Url};
+use wordraft_relay::system_user;
 
 /// How long the program on the relay's port may take to say what it is.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a browser may take to start and fetch its link.
+const BROWSER_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Where the relay listens if another user has its port. A browser stores its data by port, so a random one would leave copies behind.
+const SPARE_PORTS: Range<u16> = 13_000..13_100;
 
 /// The most frequent words, by which the page recognises the language.
 const PAGE_WORDS: u32 = 50;
@@ -29,7 +38,7 @@ const KEEP_OPEN: &str = "Keep this window open while you work. Ctrl-C quits; you
 
 /// Open the page in a browser, with these files
 ///
-/// If no relay runs on this computer, this command starts one that only this computer can reach, and runs until you press Ctrl-C.
+/// If you have no relay running on this computer, this command starts one that only you can use, and runs until you press Ctrl-C.
 /// The texts are still there at the next start.
 #[derive(Debug, clap::Args)]
 #[command(mut_group("Storing", |group| group.args(Storing::ids()).requires("texts")))]
@@ -64,19 +73,24 @@ pub async fn run(global: &Global, mut arguments: Arguments, output: &mut Output)
     }
 
     let link = &global.relay;
-    let address = local_address(link);
     // A link with a secret belongs to a relay with other options than we would start it with.
-    if let Some(address) = address.filter(|_| link.pass().is_none())
-        && TcpStream::connect(address).await.is_err()
-    {
-        return serve(address, link, &inputs, &arguments, output).await;
+    let address = link.local_address().filter(|_| link.pass().is_none());
+    if let Some(address) = address {
+        if TcpStream::connect(address).await.is_err() {
+            return serve(address, address, link, &inputs, &arguments, output).await;
+        }
+        if !system_user::owns_listener(address).await {
+            let spare = spare_address(address)?;
+            print_message!("Another user has port {}, so your relay uses {}.", address.port(), spare.port());
+            return serve(address, spare, link, &inputs, &arguments, output).await;
+        }
     }
     if arguments.project.is_none() {
         signals::exit_on_signal(global.json, || std::future::ready(()));
     }
     let link = match address {
-        Some(address) if link.pass().is_none() => of_running_relay(link, address.port()).await?,
-        _ => link.clone(),
+        Some(address) => of_running_relay(link, address.port()).await?,
+        None => link.clone(),
     };
     client::of(&link)?.get::<ClusterView>("cluster").await.map(drop).or_else(|error| {
         // A relay without nodes has no cluster until a tab opens.
@@ -94,16 +108,12 @@ pub async fn run(global: &Global, mut arguments: Arguments, output: &mut Output)
     }
 }
 
-/// The address in a link that a relay without options could serve on this computer.
-fn local_address(link: &Link) -> Option<SocketAddr> {
-    let [origin] = link.origins() else { return None };
-    let url = Url::parse(origin).ok().filter(|url| url.scheme() == "http")?;
-    let ip = match url.host()? {
-        Host::Domain(name) => (name == "localhost").then_some(Ipv4Addr::LOCALHOST)?.into(),
-        Host::Ipv4(ip) => ip.into(),
-        Host::Ipv6(ip) => ip.into(),
-    };
-    Some(SocketAddr::new(ip, url.port_or_known_default()?)).filter(|address| address.ip().is_loopback())
+fn spare_address(taken: SocketAddr) -> Result<SocketAddr, Failure> {
+    let mut spare = SPARE_PORTS.map(|port| SocketAddr::new(taken.ip(), port));
+    spare.find(|address| TcpListener::bind(address).is_ok()).ok_or_else(|| {
+        Failure::conflict(format!("another user has port {}, and all spare ports are in use", taken.port()))
+            .hint("choose a free port, which has its own texts: wordraft open --relay 127.0.0.1:PORT")
+    })
 }
 
 /// Checks that a relay is what listens on the port, and adds its secret to the link if it asks for one.
@@ -130,19 +140,22 @@ async fn of_running_relay(link: &Link, port: u16) -> Result<Link, Failure> {
     }
 }
 
-/// Runs a relay until a signal arrives.
+/// Runs the relay that links expect at one address, with its texts, until a signal arrives. It may have to listen at another.
 async fn serve(
-    address: SocketAddr,
+    expected: SocketAddr,
+    listen: SocketAddr,
     link: &Link,
     inputs: &[Input],
     arguments: &Arguments,
     output: &mut Output,
 ) -> Result<(), Failure> {
     let mut signal = pin!(signals::received());
-    let options = relay::Arguments::resuming(address);
+    let options = relay::Arguments::resuming(expected.port(), listen);
     let Some(running) = signals::unless(&mut signal, relay::start(options)).await.transpose()? else {
         return Ok(());
     };
+    let is_found_by_link = listen == expected && running.own_user == OwnUser::NeedsNoSecret;
+    let _registration = if is_found_by_link { None } else { own_relay::register(expected, &running) };
     let secret = running.secret_file.as_deref().map(local_network::read_secret).transpose()?;
     let link = Link::new(format!("http://{}", running.addr), link.room().clone(), None).or_pass(secret);
     if let Some(folder) = &arguments.project {
@@ -213,7 +226,7 @@ async fn show(
         output.line(shown)?;
     }
     output.flush()?;
-    end.and(start_browser(link, arguments))
+    end.and(start_browser(link, arguments).await)
 }
 
 /// Gives the page an answer to open on.
@@ -242,7 +255,7 @@ async fn follow(
         output.line(shown)?;
     }
     output.flush()?;
-    let browser = start_browser(&project.link, arguments);
+    let browser = start_browser(&project.link, arguments).await;
 
     let Some(update) = update else {
         print_message!("Another wordraft follows this folder already, with the options that it was given.");
@@ -263,10 +276,21 @@ fn shown(link: &Link, arguments: &Arguments) -> String {
     if arguments.no_browser { link.for_browser() } else { link.to_string() }
 }
 
-fn start_browser(link: &Link, arguments: &Arguments) -> Result<(), Failure> {
-    if !arguments.no_browser && open::that_detached(link.for_browser()).is_err() {
-        let failure = Failure::failed("no browser could be started");
-        return Err(failure.hint("open the link yourself; --no-browser prints all of it"));
+/// Other users can list a browser's arguments, so a link with a secret or an invitation is not among them.
+async fn start_browser(link: &Link, arguments: &Arguments) -> Result<(), Failure> {
+    const REMEDY: &str = "open the link yourself; --no-browser prints all of it";
+    let not_started = |_| Failure::failed("no browser could be started").hint(REMEDY);
+    if arguments.no_browser {
+        return Ok(());
+    }
+    if link.pass().is_none() {
+        return open::that_detached(link.for_browser()).map_err(not_started);
+    }
+
+    let once = OneTimeLink::to(&link.for_browser()).await.map_err(not_started)?;
+    open::that_detached(&once.url).map_err(not_started)?;
+    if tokio::time::timeout(BROWSER_TIMEOUT, once.until_opened()).await.is_err() {
+        print_message!("No browser has opened the page: {REMEDY}.");
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use super::link::Link;
 use super::logging::LogFormat;
 use super::output::{self, Output};
 use super::tls::TlsChoice;
-use super::{invite, local_network, signals, size};
+use super::{invite, local_network, own_relay, signals, size};
 use base::ids::RoomName;
 use base::limits;
 use base::time::TimeoutScale;
@@ -15,7 +15,7 @@ use node::program::Level;
 use node::wire::fragment::Pass;
 use node::wire::host::is_loopback;
 use server::driver::{DataError, StartError};
-use server::host::{self, HostError, Join, RelayOptions, RoomLimits, RunningRelay, SecretError};
+use server::host::{self, HostError, Join, OwnUser, RelayOptions, RoomLimits, RunningRelay, SecretError};
 use server::http::origin::PublicUrl;
 use server::machine;
 use std::io::IsTerminal as _;
@@ -47,13 +47,13 @@ pub struct Arguments {
     #[arg(long, value_name = "ROOM")]
     // It shares its id, and so its type, with the global option.
     room: Option<String>,
-    /// File with the room's secret [default: a generated one; none on a loopback address]
+    /// File with the room's secret [default: a generated one, which you do not need on a loopback address]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
     /// Generate a new secret, which revokes all existing links. With --secret-file, it is written to that file
     #[arg(long)]
     new_secret: bool,
-    /// The relay's public URL, behind a proxy or forwarded port. The room then always has a secret
+    /// The relay's public URL, behind a proxy or forwarded port. Every client then needs the secret or an invitation
     #[arg(long, value_name = "URL")]
     public_url: Option<PublicUrl>,
     #[command(flatten)]
@@ -81,14 +81,14 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    /// The defaults, with the secret and the number of nodes that the data folder was used with. More nodes would become voters,
+    /// The defaults, with the data folder of `port`, and the number of nodes that it was used with. More nodes would become voters,
     /// and leave the next `relay --nodes 1` without a majority.
-    pub fn resuming(listen: SocketAddr) -> Arguments {
-        let host::Saved { secret_file, nodes } = host::Saved::for_port(listen.port());
+    pub fn resuming(port: u16, listen: SocketAddr) -> Arguments {
+        let host::Saved { folder, nodes, .. } = host::Saved::for_port(port);
         let command = Arguments::augment_args(clap::Command::new("relay"));
         let none = command.mut_arg("join", |join| join.env(None)).get_matches_from(["relay"]);
         let defaults = Arguments::from_arg_matches(&none).expect("no option is required");
-        Arguments { listen, secret_file, nodes, ..defaults }
+        Arguments { listen, data: folder, nodes, ..defaults }
     }
 
     fn options(self) -> Result<RelayOptions, Failure> {
@@ -160,6 +160,10 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
              keep their data, and come back with the new link. Leave --new-secret out at the next start"
         );
     }
+    let _registration = match running.own_user {
+        OwnUser::FindsSecret => own_relay::register(running.addr, &running),
+        OwnUser::NeedsNoSecret | OwnUser::NeedsSecret => None,
+    };
     announce(&running, format, output)?;
 
     let mut announcement = None;
@@ -319,7 +323,6 @@ fn not_started(error: HostError) -> Failure {
             Failure::failed(error.to_string()).hint(format!("ports below 1024 require a permission: {allow}"))
         }
         HostError::MemcachedNeedsNode
-        | HostError::NoSecret
         | HostError::JoinNeedsSecret
         | HostError::Secret(SecretError::TwoSecrets)
         | HostError::Tls(TlsError::PublicName(_) | TlsError::NoIssuer) => Failure::usage(error.to_string()),

@@ -142,8 +142,4 @@ fn a_new_secret_withdraws_all_links() {
     let relay = start(directory.path(), "0.0.0.0:3000", &["--new-secret"]);
     links.iter().for_each(|link| is_refused(link, &["status"], 4, "the secret is wrong"));
     works(&relay.link, &["status"]);
-    let alone =
-        ["relay", "--listen", "127.0.0.1:0", "--new-secret", "--data", directory.path().to_str().unwrap()];
-    drop(relay);
-    is_refused(&links[0], &alone, 2, "no secret to replace");
 }

@@ -15,6 +15,7 @@ mod manual;
 mod nasty;
 mod ngrams;
 mod open;
+mod own_user;
 mod processes;
 mod projects;
 mod questions;

@@ -1,6 +1,7 @@
 //! `wordraft open` starts a relay or finds the running one, stores the files, and opens a browser.
 
 use crate::everyday::PICTURE;
+use std::path::PathBuf;
 use std::process::{Command, Output};
 use tempfile::TempDir;
 use testkit::cluster::TIMEOUT;
@@ -10,6 +11,10 @@ use testkit::{Process, reserve_port, until, wordraft_binary};
 pub struct User {
     pub home: TempDir,
     pub address: String,
+    program: PathBuf,
+    /// The id of the system user, unless that is the test's own.
+    #[cfg_attr(not(target_os = "linux"), expect(dead_code))]
+    id: Option<u32>,
 }
 
 impl User {
@@ -18,11 +23,30 @@ impl User {
         for name in ["1901 Ash.txt", "1902 Birch.txt"] {
             std::fs::write(home.path().join(name), name).unwrap();
         }
-        User { home, address: format!("127.0.0.1:{}", reserve_port()) }
+        User { home, address: format!("127.0.0.1:{}", reserve_port()), program: wordraft_binary(), id: None }
     }
 
-    fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(wordraft_binary());
+    /// Another system user, whose commands go to the same address.
+    #[cfg(target_os = "linux")]
+    pub fn neighbour(&self) -> User {
+        const NOBODY: u32 = 65_534;
+        let User { home, program: original, .. } = User::new();
+        std::os::unix::fs::chown(&home, Some(NOBODY), Some(NOBODY)).expect("this test runs as root");
+        // The other user may not be allowed into the folder of the build.
+        let program = home.path().join("program");
+        if std::fs::hard_link(&original, &program).is_err() {
+            assert!(Command::new("cp").args([&original, &program]).status().unwrap().success());
+        }
+        User { home, address: self.address.clone(), program, id: Some(NOBODY) }
+    }
+
+    pub fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(&self.program);
+        #[cfg(target_os = "linux")]
+        if let Some(id) = self.id {
+            use std::os::unix::process::CommandExt as _;
+            command.uid(id).gid(id);
+        }
         command.args(arguments).current_dir(&self.home);
         command.env("XDG_DATA_HOME", self.home.path()).env("WORDRAFT_RELAY", &self.address);
         command
@@ -100,19 +124,29 @@ async fn only_the_same_file_is_replaced_and_not_against_its_fields() {
 
 #[tokio::test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux: xdg-open")]
-async fn the_secret_of_a_running_relay_goes_to_the_browser_but_not_the_terminal() {
+async fn the_secret_of_a_running_relay_goes_to_the_browser_but_not_its_arguments_or_the_terminal() {
     let user = User::new();
     let (home, url) = (user.home.path(), format!("http://{}", user.address));
     let _relay = user.start(&["relay", "--listen", &user.address, "--public-url", &url], "open").await;
     std::fs::write(home.join("xdg-open"), "#!/bin/sh\nprintf %s \"$1\" > opened").unwrap();
     testkit::os::set_mode(&home.join("xdg-open"), 0o755);
 
-    let output = user.command(&["open", "1901 Ash.txt"]).env("PATH", home).output().unwrap();
+    let mut open = tokio::process::Command::from(user.command(&["open", "1901 Ash.txt"]));
+    let browser = async {
+        let argument = until("the browser", TIMEOUT, async || {
+            std::fs::read_to_string(home.join("opened")).ok().filter(|link| !link.is_empty()).ok_or("no link")
+        })
+        .await;
+        testkit::http::install_crypto_provider();
+        let client = reqwest::Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none());
+        let answer = client.build().unwrap().get(&argument).send().await.unwrap();
+        (argument, answer.headers()["location"].to_str().unwrap().to_owned())
+    };
+    let (output, (argument, link)) = tokio::join!(open.env("PATH", home).output(), browser);
+
+    let output = output.unwrap();
     assert_eq!(String::from_utf8_lossy(&output.stdout), format!("{url}/r/lobby\n"), "{output:?}");
-    let link = until("the browser", TIMEOUT, async || {
-        std::fs::read_to_string(home.join("opened")).ok().filter(|link| link.contains('#')).ok_or("no link")
-    })
-    .await;
+    assert!(!argument.contains(link.split_once('#').unwrap().1), "{argument}");
     assert_eq!(user.run(&["documents", "ls"]).await.0, Some(4));
     assert!(user.run(&["documents", "ls", "--relay", &link]).await.1.contains("Ash"));
 }
@@ -126,9 +160,11 @@ async fn a_relays_folder_keeps_its_secret_and_its_number_of_nodes() {
         .stop()
         .await;
 
-    let mut relay = user.start(&["open", "--no-browser", "1901 Ash.txt"], "Ctrl-C").await;
-    let link = relay.logged("a link", |line| line.starts_with(&url).then(|| line.to_owned())).await;
-    assert_eq!(user.run(&["status"]).await.0, Some(4));
+    let secret =
+        user.home.path().join(format!("wordraft/relay-{}/relay/secret", url.rsplit(':').next().unwrap()));
+    let link = format!("{url}/r/lobby#{}", std::fs::read_to_string(secret).unwrap());
+
+    let _relay = user.start(&["open", "--no-browser", "1901 Ash.txt"], "Ctrl-C").await;
     let status = testkit::wordraft(&["status", "--json", "--relay", &link], b"").await.json();
     assert_eq!(testkit::cluster::members(&status).len(), 1);
 }

@@ -46,7 +46,7 @@ impl TestRelay {
     }
 }
 
-/// The room `lobby` of a relay without a secret.
+/// The room `lobby` of a relay that needs no secret from its own user.
 pub fn address(origin: &str) -> RelayAddress {
     RelayAddress {
         origin: origin.to_owned(),

@@ -300,7 +300,7 @@ pub fn is_operator() -> bool {
     RoomAddress::here().is_ok_and(|place| place.invitation().is_none())
 }
 
-/// Whether only this computer can reach the room. A relay for others always has a secret.
+/// Whether only this computer can reach the room. A relay for others always asks for a secret or an invitation.
 pub fn is_alone() -> bool {
     is_site()
         || RoomAddress::here()

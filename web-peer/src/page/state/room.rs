@@ -32,11 +32,14 @@ async fn remember(place: &RoomAddress, name: String) -> Option<()> {
         |it: &Invitation| (it.permission(), it.until().is_none(), it.until().map(|until| until.time()));
     let mut best = own;
     // A teacher who tries her pupils' link keeps her own, as long as that works.
-    if let Some(known) = known.and_then(|visit| Invitation::from_text(&visit.invitation))
-        && Some(rank(&known)) > best.as_ref().map(rank)
-        && place.other(&room, Some(Pass::Invitation(known.clone())))?.fetch("", None).await.ok()?.ok()
-    {
-        best = Some(known);
+    if let Some(known) = known.map(|visit| Invitation::from_text(&visit.invitation)) {
+        // The relay's own user has come without an invitation, which allows more than any.
+        let is_better = best.as_ref().is_some_and(|own| known.as_ref().is_none_or(|it| rank(it) > rank(own)));
+        if is_better
+            && place.other(&room, known.clone().map(Pass::Invitation))?.fetch("", None).await.ok()?.ok()
+        {
+            best = known;
+        }
     }
 
     let invitation = best.map(|best| best.to_string()).unwrap_or_default();

@@ -28,7 +28,7 @@ pub fn use_addresses(model: &Model) -> Vec<Address> {
     RoomAddress::here().map(|place| place.addresses(&known.unwrap_or_default())).unwrap_or_default()
 }
 
-/// One for each permission that this page has, the weakest first. Empty if the relay has no secret.
+/// One for each permission that this page has, the weakest first.
 pub struct Passes(Vec<Invitation>);
 
 /// They expire after so many `days`, if that is not empty, and with the page's own link at the latest.
@@ -45,7 +45,7 @@ impl Passes {
         self.0.iter().rfind(|invitation| invitation.permission() <= permission).cloned().map(Pass::Invitation)
     }
 
-    /// `None` if there is no such link. A relay without a secret has only one, which needs no pass.
+    /// `None` if there is no such link.
     pub fn only(&self, permission: Permission) -> Option<Option<Pass>> {
         let pass = self.at_most(permission);
         let given = pass.as_ref().map_or(Permission::Contribute, |pass| pass.credential().permission());

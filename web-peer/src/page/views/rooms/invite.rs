@@ -102,7 +102,7 @@ pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
             { link(Permission::View, "View-only", "view-only link") }
             <details id="more-links">
                 <summary>{ "More links and settings" }</summary>
-                if manages && RoomAddress::here().is_ok_and(|place| place.pass().is_some()) {
+                if manages {
                     { menu("lifetime-of-links", "These links expire", LIFETIMES.map(|it| it.map(String::from)).into(), &days.clone(), Callback::from(move |chosen| days.set(chosen))) }
                 }
                 { link(Permission::Read, "Read-only", "read-only link") }

@@ -1,7 +1,7 @@
 //! Hand-ins as a teacher sees them: the rounds of the room, and the code and ticks of one for the projector.
 
 use super::use_work;
-use crate::page::browser::address::{self, RoomAddress};
+use crate::page::browser::address;
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::format::plural;
 use crate::page::browser::http::{call, use_revised};
@@ -123,9 +123,6 @@ pub fn Rounds(Props { model, origin }: &Props) -> Html {
 
 /// A round hides texts only from those who have nothing but its link.
 fn exposure(model: &Model) -> Html {
-    if RoomAddress::here().is_ok_and(|place| place.pass().is_none()) {
-        return warning("This relay has no secret, so everyone who can reach it can read the hand-ins.");
-    }
     let members = model.cluster.iter().flat_map(|view| &view.members);
     let has_others = members.filter(|it| it.kind == Kind::Tab).any(|it| it.online && !model.is_me(it.node));
     let text = "Whoever has another link to this room, or its ordinary join code, can read hand-ins at once. If pupils have those, use a new room.";
