@@ -34,7 +34,7 @@ fn owns(address: SocketAddr, state: SocketState) -> bool {
     let mut wanted = [&holders[..], &[me]].concat();
     wanted.sort_unstable();
     wanted.dedup();
-    let mut system = System::new();
+    let Ok(mut system) = System::new() else { return false };
     let users = ProcessRefreshKind::nothing().with_user(UpdateKind::Always);
     system.refresh_processes_specifics(ProcessesToUpdate::Some(&wanted), false, users);
 

@@ -44,7 +44,7 @@ pub(super) async fn open(data: &Path, options: &RelayOptions) -> Result<RelayFil
         origins: options.join.origins.clone(),
         authority: options.join.authority,
         // The other relays of the same user have secrets of their own, and ask that user for none.
-        token: Some(secrets.token()).filter(|_| !secrets.admits_own_user()),
+        token: (!secrets.admits_own_user()).then(|| secrets.token()),
         mark: secrets.mark(CERTIFICATE_PATH.as_bytes()),
         from: options.listen.ip(),
     };
