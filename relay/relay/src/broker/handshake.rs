@@ -9,7 +9,7 @@ use session::frames::{ClientFrame, Eligibility, Profile, Refusal, Statement};
 use session::identity::RoomToken;
 use session::invitation::{Credential, Denial, Permission};
 
-/// Who has opened a connection.
+/// The system user at the far end of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Caller {
     /// The system user who runs the server, if the server lets that user in without a secret.

@@ -1,5 +1,5 @@
-//! Finds out whether a loopback socket belongs to the system user who runs this process. Whatever cannot be found out belongs to
-//! another user, and root is another user too, since proxies often run as root.
+//! Finds out whether a loopback socket belongs to the system user who runs this process. A socket with an unknown owner counts as
+//! another user's. Root is another user too, since proxies often run as root.
 
 cfg_select! {
     target_os = "linux" => {

@@ -43,7 +43,7 @@ pub(super) async fn open(data: &Path, options: &RelayOptions) -> Result<RelayFil
     let issuers = Issuers {
         origins: options.join.origins.clone(),
         authority: options.join.authority,
-        // The other relays of the same user have secrets of their own, and ask that user for none.
+        // The same user's other relays have different secrets, and ask that user for none.
         token: (!secrets.admits_own_user()).then(|| secrets.token()),
         mark: secrets.mark(CERTIFICATE_PATH.as_bytes()),
         from: options.listen.ip(),

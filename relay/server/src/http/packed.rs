@@ -57,7 +57,7 @@ async fn convert<R: Read>(original: Hash, converter: impl FnOnce() -> R + Send +
         let mut converted = Vec::new();
         converter().read_to_end(&mut converted).map(|_| Bytes::from(converted))
     };
-    // In a task of its own, the conversion is not started again if the first client hangs up.
+    // In a separate task, the conversion is not started again if the first client hangs up.
     let conversion = tokio::spawn(async move {
         cell.get_or_try_init(async || tokio::task::spawn_blocking(read).await?).await.cloned()
     });
