@@ -19,7 +19,7 @@ pub(crate) struct Inventory {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Held {
+pub(crate) struct Held {
     pub bytes: u64,
     /// When it was last put or used.
     pub touched: Time,
