@@ -1,6 +1,9 @@
 //! `wordraft lock`: runs a command while it holds a [`Lease`].
 
+mod forwarding;
 mod group;
+#[cfg(unix)]
+mod watchdog;
 
 use super::client::{self, Http};
 use super::failure::Failure;

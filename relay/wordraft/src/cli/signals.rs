@@ -3,7 +3,7 @@
 use super::failure::Failure;
 use super::table_file;
 #[cfg(unix)]
-use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
+use signal_hook::consts::{SIGINT, SIGTERM};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 #[cfg(unix)]
@@ -116,19 +116,4 @@ pub async fn received() -> &'static str {
     }
     drop(tokio::signal::ctrl_c().await);
     "SIGINT"
-}
-
-/// Like [`received`], and also for a closed terminal and Ctrl-\. From its first call on, Ctrl-Z does not suspend this process.
-pub async fn received_from_terminal() -> &'static str {
-    #[cfg(unix)]
-    if let [Ok(mut hangup), Ok(mut quit), _] =
-        [SIGHUP, SIGQUIT, SIGTSTP].map(SignalKind::from_raw).map(signal)
-    {
-        return tokio::select! {
-            name = received() => name,
-            _ = hangup.recv() => "SIGHUP",
-            _ = quit.recv() => "SIGQUIT",
-        };
-    }
-    received().await
 }

@@ -149,3 +149,67 @@ async fn a_command_that_waits_for_the_terminal_is_ended_and_frees_the_lock() {
     assert!(run.code == Some(1) && run.stderr.contains("tried to use the terminal"), "{run:?}");
     assert_eq!(machine.room().get("kv/job").await.unwrap().status, 404);
 }
+
+/// Starts a script that notes these signals in the file, and otherwise waits. Its first line there is its process id.
+#[cfg(target_os = "linux")]
+async fn start_noting(machine: &Machine, signals: &[i32], file: &Path) -> testkit::Process {
+    let mut script = String::new();
+    for signal in signals {
+        script += &format!(r#"trap 'echo {signal} >> "$0"' {signal}; "#);
+    }
+    // Some of the signals make `sleep` dump its core.
+    script += r#"ulimit -c 0; echo $$ >> "$0"; while :; do sleep 0.1 & wait; done"#;
+
+    let mut command = std::process::Command::new(testkit::wordraft_binary());
+    command
+        .args(["lock", "job", "--relay", &machine.link(), "--ttl", "2m", "--", "sh", "-c", &script])
+        .arg(file);
+    let holder = testkit::Process::start("lock", command);
+    until_longer(file, 0).await;
+    holder
+}
+
+#[cfg(target_os = "linux")]
+async fn see_passed_on(holder: &testkit::Process, signal: i32, file: &Path) {
+    let before = lines(file).len();
+    let kill = format!("kill -{signal} {}", holder.pid());
+    assert!(std::process::Command::new("sh").args(["-c", &kill]).status().unwrap().success());
+    until_longer(file, before).await;
+    assert_eq!(lines(file).pop(), Some(signal.to_string()));
+}
+
+#[tokio::test]
+#[cfg(target_os = "linux")]
+async fn signals_reach_the_command_which_keeps_the_lock() {
+    use libc::{SIGABRT, SIGALRM, SIGIO, SIGPWR, SIGTERM, SIGUSR1, SIGUSR2, SIGXCPU};
+    let [machine] = start_all([Machine::local()]).await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let signals =
+        [SIGUSR1, SIGUSR2, SIGALRM, SIGABRT, SIGXCPU, SIGIO, SIGPWR, libc::SIGRTMAX(), SIGTERM, SIGUSR1];
+    let mut holder = start_noting(&machine, &signals, file.path()).await;
+
+    for signal in signals {
+        see_passed_on(&holder, signal, file.path()).await;
+    }
+    assert_eq!(holder.ended(), None);
+    assert!(machine.cluster().get("job").await.contains(&format!("process {}", holder.pid())));
+}
+
+#[tokio::test]
+#[cfg(target_os = "linux")]
+async fn a_command_does_not_outlive_a_holder_that_is_killed() {
+    let [machine] = start_all([Machine::local()]).await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let holder = start_noting(&machine, &[libc::SIGUSR1], file.path()).await;
+    // The holder passes signals on only once it has finished starting the command.
+    see_passed_on(&holder, libc::SIGUSR1, file.path()).await;
+
+    let kill = format!("kill -KILL {}", holder.pid());
+    assert!(std::process::Command::new("sh").args(["-c", &kill]).status().unwrap().success());
+    let status = format!("/proc/{}/status", lines(file.path())[0]);
+    until("the script's end", TIMEOUT, async || match std::fs::read_to_string(&status) {
+        Ok(status) if !status.contains("(zombie)") => Err(status),
+        Ok(_) | Err(_) => Ok(()),
+    })
+    .await;
+}

@@ -1,14 +1,15 @@
 //! The process group of a command that runs under a lock.
 
+use super::forwarding::{Signal, Signals, TERMINATE};
+#[cfg(unix)]
+use super::watchdog::Watchdog;
 use crate::cli::failure::Failure;
 use crate::cli::output::printable;
-use crate::cli::signals;
 use base::key::Version;
 #[cfg(unix)]
-use rustix::process::{self, Pid, Signal, WaitId, WaitIdOptions};
+use rustix::process::{self, Pid, WaitId, WaitIdOptions};
 use std::ffi::OsString;
 use std::io::IsTerminal as _;
-use std::pin::pin;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 use tokio::process::{Child, Command};
@@ -24,8 +25,11 @@ const GRACE_MAX: Duration = Duration::from_secs(10);
 pub struct Group {
     child: Child,
     grace: Duration,
+    signals: Signals,
     #[cfg(unix)]
     id: Option<Pid>,
+    #[cfg(unix)]
+    _watchdog: Option<Watchdog>,
 }
 
 impl Group {
@@ -39,29 +43,42 @@ impl Group {
             command.stdin(Stdio::null());
         }
 
+        let mut signals = Signals::catch();
+        #[cfg(unix)]
+        let mut watchdog = Watchdog::start();
+
         let shell = if cfg!(windows) { "cmd /c \"LINE\"" } else { "sh -c 'LINE'" };
         let child = command.spawn().map_err(|error| {
             Failure::failed(format!("{} cannot be started: {error}", printable(&words[0].to_string_lossy())))
                 .hint(format!("for a line of the shell, use: -- {shell}"))
         })?;
+        signals.catch_from_terminal();
+
+        #[cfg(unix)]
+        let id = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?));
+        #[cfg(unix)]
+        if let (Some(watchdog), Some(id)) = (&mut watchdog, id) {
+            watchdog.guard(id);
+        }
         Ok(Group {
-            #[cfg(unix)]
-            id: child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)),
             child,
             grace: grace.min(GRACE_MAX),
+            signals,
+            #[cfg(unix)]
+            id,
+            #[cfg(unix)]
+            _watchdog: watchdog,
         })
     }
 
     /// Waits for the command's end, and passes on the signals that would end this process.
     pub async fn wait(&mut self) -> Result<ExitStatus, Failure> {
-        let mut signal = pin!(signals::received_from_terminal());
         let mut was_signalled = false;
         let status = loop {
             tokio::select! {
                 status = self.child.wait() => break status,
-                name = &mut signal => {
-                    signal.set(signals::received_from_terminal());
-                    self.signal(name);
+                signal = self.signals.next() => {
+                    self.signal(signal);
                     was_signalled = true;
                 }
                 () = sleep(POLL_INTERVAL) => {}
@@ -74,17 +91,14 @@ impl Group {
         };
 
         if was_signalled {
-            tokio::select! {
-                () = self.wait_for_children() => {}
-                _second = signal => {}
-            }
+            self.wait_for_children().await;
         }
         status.map_err(|error| Failure::failed(format!("the command cannot be awaited: {error}")))
     }
 
     /// Asks all processes to stop, and waits for at most this long.
     pub async fn stop(&mut self, time: Duration) {
-        self.signal("SIGTERM");
+        self.signal(TERMINATE);
         let ended = async {
             let _status = self.child.wait().await;
             self.wait_for_children().await;
@@ -93,31 +107,30 @@ impl Group {
     }
 
     /// A signal ends a shell at once, while the programs that it has started are still cleaning up.
-    async fn wait_for_children(&self) {
+    async fn wait_for_children(&mut self) {
+        let grace = self.grace;
         let emptied = async {
             while self.has_processes() {
-                sleep(POLL_INTERVAL).await;
+                tokio::select! {
+                    () = sleep(POLL_INTERVAL) => {}
+                    _second = self.signals.next() => break,
+                }
             }
         };
-        let _killed_when_dropped = timeout(self.grace, emptied).await;
+        let _killed_when_dropped = timeout(grace, emptied).await;
     }
 }
 
 #[cfg(unix)]
 impl Group {
-    fn signal(&mut self, name: &str) {
+    #[expect(unsafe_code, reason = "rustix has no safe way to name a real-time signal")]
+    fn signal(&mut self, signal: Signal) {
         let Some(id) = self.id else { return };
-        let signal = match name {
-            "SIGINT" => Signal::INT,
-            "SIGHUP" => Signal::HUP,
-            "SIGQUIT" => Signal::QUIT,
-            "SIGKILL" => Signal::KILL,
-            _ => Signal::TERM,
-        };
 
         // A stopped process acts on a signal only once it continues.
-        for signal in [signal, Signal::CONT] {
-            let _all_have_ended = process::kill_process_group(id, signal);
+        for signal in [signal, libc::SIGCONT] {
+            // SAFETY: the call takes only integers, and the group is not that of this process.
+            let _all_have_ended = unsafe { libc::killpg(id.as_raw_nonzero().get(), signal) };
         }
     }
 
@@ -133,15 +146,15 @@ impl Group {
         else {
             return false;
         };
-        matches!(status.stopping_signal().and_then(Signal::from_named_raw), Some(Signal::TTIN | Signal::TTOU))
+        matches!(status.stopping_signal(), Some(libc::SIGTTIN | libc::SIGTTOU))
     }
 }
 
 #[cfg(windows)]
 impl Group {
     /// The console sends Ctrl-C to the command itself. Windows has no other way to ask it to stop.
-    fn signal(&mut self, name: &str) {
-        if let Some(id) = self.child.id().filter(|_| name != "SIGINT") {
+    fn signal(&mut self, signal: Signal) {
+        if let Some(id) = self.child.id().filter(|_| signal != super::forwarding::INTERRUPT) {
             let with_children = ["/F", "/T", "/PID", &id.to_string()];
             let _best_effort = std::process::Command::new("taskkill").args(with_children).output();
             let _has_ended = self.child.start_kill();
@@ -161,6 +174,9 @@ impl Group {
 
 impl Drop for Group {
     fn drop(&mut self) {
-        self.signal("SIGKILL");
+        #[cfg(unix)]
+        self.signal(libc::SIGKILL);
+        #[cfg(windows)]
+        self.signal(TERMINATE);
     }
 }
