@@ -15,6 +15,7 @@ use raft::Index;
 use rooms::Label;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::io::{self, BufReader, Read, Seek};
 
 const MAGIC: &[u8; 15] = b"wordraft backup";
 
@@ -113,12 +114,37 @@ pub enum ReadError {
     Unfinished(String),
 }
 
-/// Whether this file is a backup with kept rooms.
-pub fn has_rooms(path: &std::path::Path) -> bool {
-    let mut header = [0; HEADER_BYTES];
-    let read =
-        std::fs::File::open(path).and_then(|mut file| std::io::Read::read_exact(&mut file, &mut header));
-    read.is_ok() && header.starts_with(MAGIC) && header[MAGIC.len()] > FIRST_VERSION
+/// Finds the main room's manifest, and skips all other content unchecked.
+pub(super) fn find_manifest(file: impl Read + Seek) -> Result<Manifest, ReadError> {
+    let mut file = BufReader::new(file);
+    let mut header = Vec::new();
+    (&mut file).take(HEADER_BYTES as u64).read_to_end(&mut header).map_err(|_| ReadError::Damaged)?;
+    let mut reader = Reader::default();
+    reader.push(&header);
+    reader.record()?;
+
+    let json = last_manifest(&mut file).map_err(|_| ReadError::Damaged)?;
+    serde_json::from_slice(&json).map_err(|_| ReadError::Damaged)
+}
+
+/// The content of the last manifest before the seal.
+fn last_manifest(file: &mut BufReader<impl Read + Seek>) -> io::Result<Vec<u8>> {
+    let mut manifest = Vec::new();
+    loop {
+        let mut front = [0; RECORD_HEADER_BYTES];
+        file.read_exact(&mut front)?;
+        let [kind, length @ ..] = front;
+        let length = u32::from_le_bytes(length);
+        match kind {
+            SEAL => return Ok(manifest),
+            MANIFEST if length as usize <= RECORD_BYTES_MAX => {
+                manifest.resize(length as usize, 0);
+                file.read_exact(&mut manifest)?;
+            }
+            BLOCK | STATE | ROOM => file.seek_relative(length.into())?,
+            _ => return Err(io::ErrorKind::InvalidData.into()),
+        }
+    }
 }
 
 /// Adds a record to the hash chain, which begins with the hash of the file's header.

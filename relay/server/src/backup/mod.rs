@@ -1,6 +1,7 @@
 //! Backup and restore. A backup is one file with a snapshot of the state, and every text and table that it refers to.
 
 mod collect;
+mod existing;
 mod format;
 mod restore;
 #[cfg(test)]
@@ -8,7 +9,8 @@ mod tests;
 
 pub(crate) use collect::collect;
 pub use collect::{Backup, manifest};
-pub use format::{Manifest, Missing, ReadError, Reader, Record, has_rooms};
+pub use existing::{Existing, ReasonToKeep};
+pub use format::{Manifest, Missing, ReadError, Reader, Record};
 pub use restore::{Checked, RestoreError, check, check_empty};
 
 use relay::os::{folder_of, sync_folder};

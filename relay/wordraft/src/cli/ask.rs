@@ -112,13 +112,15 @@ async fn run<Q: Question + Args>(
 ) -> Result<(), Failure> {
     let texts: CorpusArguments = parsed(matches)?;
     let options: SharedOptions<Q> = parsed(matches)?;
+    let relay = (!texts.local).then_some(&global.relay);
+    let mut file = parsed::<Export>(matches)?.open(relay, output)?;
+
     let mut ask = options.ask(parsed(matches)?)?;
     ask.analysed
         .read_files(|path| first_text(path).map(|text| String::from_utf8_lossy(&text).into_owned()))?;
     ask.check()?;
     warn_of_files_among_words::<Q>(matches, &texts);
 
-    let mut file = parsed::<Export>(matches)?.open(output)?;
     if let Some(file) = &mut file {
         file.note("question", &(Q::NAME, &ask.analysed.question));
         options.describe(file, ask.common.mode);

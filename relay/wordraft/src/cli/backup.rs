@@ -5,10 +5,10 @@ use super::failure::Failure;
 use super::output::{Output, printable};
 use super::relay::unusable;
 use super::size::{counted, thousands};
-use super::{Global, progress, signals};
+use super::{Global, progress, signals, written};
 use api::client::Request;
 use indicatif::ProgressBar;
-use server::backup::{self, Checked, Manifest, Missing, ReadError, Reader, Record, RestoreError};
+use server::backup::{self, Checked, Existing, Manifest, Missing, ReadError, Reader, Record, RestoreError};
 use server::http::BYTES_HEADER;
 use server::service::some_of;
 use std::fs::{self, File};
@@ -22,7 +22,7 @@ use tempfile::NamedTempFile;
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 pub struct BackupArguments {
-    /// Created or replaced when the backup is complete; - writes to standard output
+    /// Written when the backup is complete. It replaces only a backup of the same cluster; - writes to standard output
     #[arg(required = true)]
     file: Option<PathBuf>,
     #[command(subcommand)]
@@ -69,9 +69,15 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
     }
     let unwritable = |error| Failure::unwritable(path, &error);
     let mut file = if is_piped { None } else { Some(temporary_file(path).map_err(unwritable)?) };
+    let existing = if is_piped { Existing::Nothing } else { Existing::at(path) };
+    if existing == Existing::OtherFile {
+        return Err(Failure::conflict(format!("{} exists, and is not a backup", path.display()))
+            .hint("choose another file, or delete that one"));
+    }
+
     let mut response = client.send(Request::get("backup?incomplete=true&rooms=true")).await;
     if response.as_ref().is_err_and(|error| error.is(api::code::BAD_REQUEST)) {
-        if !is_piped && backup::has_rooms(path) {
+        if matches!(&existing, Existing::Backup(earlier) if !earlier.rooms.is_empty()) {
             let message = format!("{} has several rooms, and this link gives only one", path.display());
             return Err(Failure::conflict(message).hint("use the link that a relay prints, or another file"));
         }
@@ -90,13 +96,40 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
         output.flush()?;
         return check_complete(&manifest, "it");
     };
-    // The earlier backup may contain what is missing now.
-    let keeps_earlier = missing(&manifest).is_some() && path.exists();
-    let path = if keeps_earlier { path.with_added_extension("incomplete") } else { path.to_owned() };
-    backup::keep(file, &path).map_err(|error| Failure::unwritable(&path, &error))?;
-    print_message!("wordraft: {} has {}, {} bytes", path.display(), contents(&manifest), thousands(bytes));
+
+    let kept = Existing::at(path).reason_to_keep(&manifest);
+    let saved = path_for(&manifest, path);
+    backup::keep(file, &saved).map_err(|error| Failure::unwritable(&saved, &error))?;
+    print_message!("wordraft: {} has {}, {} bytes", saved.display(), contents(&manifest), thousands(bytes));
     output.json_if_wanted(described(&manifest, bytes))?;
-    check_complete(&manifest, &path.display().to_string())
+
+    if let Some(reason) = kept {
+        let hint = format!(
+            "the new backup is {}. If data was lost, restore the earlier one. Otherwise move or delete it",
+            saved.display()
+        );
+        return Err(Failure::conflict(format!("{} was not replaced: {reason}", path.display())).hint(hint));
+    }
+    check_complete(&manifest, &saved.display().to_string())
+}
+
+/// Extends the `wanted` name until the backup replaces no file that may have more than it has.
+fn path_for(manifest: &Manifest, wanted: &Path) -> PathBuf {
+    let cluster = manifest.cluster.map_or_else(|| "new".to_owned(), |cluster| cluster.to_string());
+    let replaceable = |mut path: PathBuf| {
+        // A name that has become too long does not exist, and saving under it fails.
+        while path.exists() && Existing::at(&path).reason_to_keep(manifest).is_some() {
+            path.add_extension(&cluster);
+        }
+        path
+    };
+
+    // An earlier backup of the same cluster may have what is missing now.
+    let path = replaceable(wanted.to_owned());
+    if missing(manifest).is_some() && path.exists() {
+        return replaceable(path.with_added_extension("incomplete"));
+    }
+    path
 }
 
 /// Scripts have to notice an incomplete backup by its exit code.
@@ -166,6 +199,7 @@ async fn receive(
 
 /// Opens a backup, with a progress bar for checking it.
 fn open(path: &Path, name: &str) -> Result<(File, ProgressBar), Failure> {
+    written::check_input(path)?;
     let opened = File::open(path).and_then(|file| Ok((file.metadata()?.len(), file)));
     let (total, file) = opened.map_err(|error| Failure::input(name, &error))?;
     Ok((file, progress::bytes("checking", Some(total))))

@@ -47,7 +47,7 @@ pub async fn run(
             tracing::warn!("{failure}");
         }
     });
-    let counted = run_on_cluster(&client, &arguments, sequence, &cleanup, output).await;
+    let counted = run_on_cluster(global, &client, &arguments, sequence, &cleanup, output).await;
     if forget {
         cleanup.forget(&client).await;
     }
@@ -107,16 +107,17 @@ impl Cleanup {
 }
 
 async fn run_on_cluster(
+    global: &Global,
     client: &Client,
     arguments: &CountOptions,
     sequence: u8,
     cleanup: &Cleanup,
     output: &mut Output,
 ) -> Result<(), Failure> {
+    let file = arguments.export.open(Some(&global.relay), output)?;
     let ask = arguments.ask(sequence)?;
     check_length(&ask)?;
     check_selection(&arguments.files, &ask.common)?;
-    let file = arguments.export.open(output)?;
     let mode = ask.common.mode;
 
     let mut omissions = Omissions::default();

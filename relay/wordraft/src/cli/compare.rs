@@ -8,7 +8,7 @@ use super::table_file::{Export, TableFile};
 use super::{Global, answer, client, input, name_fields, report};
 use api::RefusedFile;
 use api::client::Sides;
-use local::{Files, Input, NamePattern, read_list};
+use local::{Files, NamePattern};
 use questions::keywords::{Compare, Compared, Reference};
 use questions::selection::Selection;
 use questions::{Answered, Ask, Readings};
@@ -73,11 +73,11 @@ const TEXTS: [&str; 2] = ["texts of A", "texts of B"];
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     arguments.top.map_or(Ok(()), report::check_top)?;
+    let file = arguments.export.open(arguments.stored.then_some(&global.relay), output)?;
     let mut ask = arguments.shared.ask(arguments.question.clone())?;
     ask.analysed.analysis.check(ask.common.mode)?;
     let list = arguments.reference_list.as_deref().map(FrequencyList::read).transpose()?;
 
-    let file = arguments.export.open(output)?;
     let top = if file.is_some() { arguments.top } else { arguments.top.or(Some(TOP_DEFAULT)) };
     ask.limit = top.map(u64::from);
 
@@ -105,7 +105,7 @@ struct FrequencyList {
 impl FrequencyList {
     fn read(path: &Path) -> Result<FrequencyList, Failure> {
         let name = path.file_name().unwrap_or_default().display().to_string();
-        Ok(FrequencyList { name, content: read_list(Input::file(path.to_owned()))? })
+        Ok(FrequencyList { name, content: input::list(path)? })
     }
 }
 

@@ -131,11 +131,12 @@ pub fn run_local(arguments: &Arguments, output: &mut Output) -> Result<(), Failu
 
 /// Counts phrases of this length in this process, or words for 1.
 pub fn count_files(options: &CountOptions, length: u8, output: &mut Output) -> Result<(), Failure> {
+    let file = options.export.open(None, output)?;
     let ask = options.ask(length)?;
     let start = Instant::now();
     let timed = |report| CountReport { seconds: start.elapsed().as_secs_f64(), ..report };
 
-    let Some(file) = options.export.open(output)? else {
+    let Some(file) = file else {
         let (report, omissions) = options.locally(|files| files.answer_with_report(&ask, options.top()))?;
         if let Some(report) = report {
             write_report(&timed(report), &ask, &omissions, output)?;

@@ -121,6 +121,7 @@ pub fn summary(texts: usize) -> String {
 }
 
 fn read_tables(path: &Path) -> Result<Vec<Table>, Failure> {
+    super::written::check_input(path)?;
     let name = path.display().to_string();
     let file = std::fs::read(path).map_err(|error| Failure::input(&name, &error))?;
     let read = |name: &str| {

@@ -1,25 +1,32 @@
 //! A command's file arguments: files, directories, glob patterns and standard input.
 
 use super::failure::{Failure, Kind};
-use super::progress;
 use super::reading::{Local, print_notes};
+use super::{progress, written};
 use api::RefusedFile;
-use local::{Disk, Files, Input, Refused};
+use local::{Files, Input, Refused};
 use std::collections::HashSet;
 use std::ffi::OsString;
 use std::io::IsTerminal as _;
 use std::ops::ControlFlow;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// A file, or `-` for the standard input.
 pub fn one(path: PathBuf) -> Input {
     if path.as_os_str() == "-" { Input::standard_input() } else { Input::file(path) }
 }
 
-/// Expands arguments into inputs. Fails early if a named file is unreadable, or if standard input is given twice.
+/// Reads a list of lemmas or frequencies.
+pub fn list(path: &Path) -> Result<String, Failure> {
+    written::check_input(path)?;
+    Ok(local::read_list(Input::file(path.to_owned()))?)
+}
+
+/// Expands arguments into inputs. Fails early if a named file is unreadable, if the command writes to one of the files, or if standard
+/// input is given twice.
 pub fn all(paths: Vec<PathBuf>) -> Result<Vec<Input>, Failure> {
     let named: HashSet<OsString> = paths.iter().map(|path| path.clone().into()).collect();
-    let (paths, notes) = local::expand(paths, &Disk)?;
+    let (paths, notes) = written::expand(paths)?;
     print_notes(notes);
     // Opening each file of a folder twice would take as long as counting it.
     paths

@@ -134,7 +134,11 @@ impl Value {
     fn read(self) -> Result<Vec<u8>, Failure> {
         let input = match (self.value, self.file) {
             (Some(value), _) if value != "-" => return Ok(value.into_bytes()),
-            (_, Some(file)) => super::input::one(PathBuf::from(file)),
+            (_, Some(file)) => {
+                let file = PathBuf::from(file);
+                super::written::check_input(&file)?;
+                super::input::one(file)
+            }
             _ => Input::standard_input(),
         };
         let mut value = Vec::new();

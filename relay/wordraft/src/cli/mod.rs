@@ -63,6 +63,7 @@ mod upload;
 mod versions;
 #[cfg(windows)]
 mod windows;
+mod written;
 
 use clap::{Parser, Subcommand};
 use failure::Failure;

@@ -157,6 +157,7 @@ pub fn check_refused(refused: &[RefusedFile]) -> Result<(), Failure> {
 
 /// Extracts the first text of a file, such as a word list or a table of fields.
 pub fn first_text(path: &Path) -> Result<Vec<u8>, Failure> {
+    super::written::check_input(path)?;
     let name = path.display().to_string();
     let file = File::open(path).map_err(|error| Failure::input(&name, &error))?;
     intake::read_first(&name, file)

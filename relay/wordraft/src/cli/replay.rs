@@ -116,6 +116,7 @@ struct RecordingFile {
 
 impl RecordingFile {
     fn open(arguments: &Arguments) -> Result<RecordingFile, Failure> {
+        super::written::check_input(&arguments.file)?;
         let name = arguments.file.display().to_string();
         let file = File::open(&arguments.file).map_err(|error| Failure::input(&name, &error))?;
         let piece = vec![0; PIECE_BYTES];

@@ -232,6 +232,7 @@ impl Rooms<'_> {
     }
 
     async fn download(&self, room: &str, to: &Path, output: &mut Output) -> Result<(), Failure> {
+        super::project::check_outside(self.link, to)?;
         let unwritable = |error| Failure::unwritable(to, &error);
         let mut file = temporary_file(to).map_err(unwritable)?;
         let room = self.find(room).await?;

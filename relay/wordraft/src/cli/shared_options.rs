@@ -1,12 +1,12 @@
 //! The options of an [`Ask`] that several commands share. They are defined in `questions`; here, lists come from files.
 
 use super::failure::Failure;
+use super::input;
 use super::output::printable;
 use super::reading::first_text;
 use super::table_file::TableFile;
 use clap::builder::{PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, value_parser};
-use local::{Input, read_list};
 use questions::{Analysis, Ask, Common, Subject};
 use std::ffi::OsStr;
 use std::marker::PhantomData;
@@ -46,7 +46,7 @@ impl<Q> SharedOptions<Q> {
 
         let mut analysis = self.analysis.clone();
         if let Some(path) = &analysis.lemmas {
-            analysis.lemma_list = Some(read_list(Input::file(path.into()))?);
+            analysis.lemma_list = Some(input::list(path.as_ref())?);
         }
         Ok(Ask::new(question, common, analysis, local::stop_words)?)
     }

@@ -2,8 +2,10 @@
 
 use super::client::Client;
 use super::failure::Failure;
+use super::link::Link;
 use super::output::{Output, printable_lines};
 use super::size::counted;
+use super::{project, written};
 use api::client::Request;
 use api::{DocumentList, JobView};
 use base::ids::JobId;
@@ -36,10 +38,16 @@ impl Export {
         self.csv || self.output.as_deref() == Some(Path::new("-"))
     }
 
-    /// Call this before counting, so that an unwritable path fails early.
-    pub fn open(&self, output: &Output) -> Result<Option<TableFile>, Failure> {
+    /// Call this before reading any file, so that an input is never replaced and an unwritable path fails early. `relay` is the one
+    /// that the command asks, if any.
+    pub fn open(&self, relay: Option<&Link>, output: &Output) -> Result<Option<TableFile>, Failure> {
         if !self.is_printed() {
-            return self.output.as_deref().map(TableFile::create).transpose();
+            let Some(path) = &self.output else { return Ok(None) };
+            if let Some(relay) = relay {
+                project::check_outside(relay, path)?;
+            }
+            written::note_export(path);
+            return TableFile::create(path).map(Some);
         }
         if output.is_json() {
             return Err(

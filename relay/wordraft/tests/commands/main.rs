@@ -15,6 +15,7 @@ mod manual;
 mod nasty;
 mod ngrams;
 mod open;
+mod outputs;
 mod processes;
 mod projects;
 mod questions;

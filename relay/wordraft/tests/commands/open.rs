@@ -21,7 +21,7 @@ impl User {
         User { home, address: format!("127.0.0.1:{}", reserve_port()) }
     }
 
-    fn command(&self, arguments: &[&str]) -> Command {
+    pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(wordraft_binary());
         command.args(arguments).current_dir(&self.home);
         command.env("XDG_DATA_HOME", self.home.path()).env("WORDRAFT_RELAY", &self.address);

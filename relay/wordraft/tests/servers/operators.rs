@@ -33,6 +33,39 @@ async fn after_a_power_cut_the_first_server_names_the_others_and_the_way_out() {
 }
 
 #[tokio::test]
+async fn a_backup_replaces_only_one_of_the_same_cluster() {
+    let [lost, empty] = [TestRelay::start(1).await, TestRelay::start(1).await];
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = |name: &str| folder.path().join(name).display().to_string();
+    let nightly = path("nightly");
+    let keys_in =
+        async |file: &str| wordraft(&["backup", "check", file, "--json"], b"").await.json()["keys"].take();
+    for relay in [&lost, &empty] {
+        relay.cluster().see_voters(1).await;
+    }
+
+    for key in ["kv/first", "kv/second"] {
+        lost.room().put(key, "v").await.expect("an answer").ok();
+        run(&lost.link(), &["backup", &nightly]).await.output();
+    }
+    assert_eq!(keys_in(&nightly).await, 2);
+
+    // Each night replaces the new cluster's own file.
+    for _ in 0..2 {
+        let taken = run(&empty.link(), &["backup", &nightly]).await;
+        assert!(taken.code == Some(5) && taken.stderr.contains("another cluster"), "{taken:?}");
+    }
+    assert_eq!(keys_in(&nightly).await, 2);
+    let cluster = empty.room().get("cluster").await.expect("an answer").ok().json()["cluster"].take();
+    assert_eq!(keys_in(&format!("{nightly}.{}", cluster.as_str().expect("an id"))).await, 0);
+    assert_eq!(folder.path().read_dir().expect("a folder").count(), 2);
+
+    std::fs::write(path("thesis.txt"), "my only copy").expect("a file of ours");
+    assert_eq!(run(&lost.link(), &["backup", &path("thesis.txt")]).await.code, Some(5));
+    assert_eq!(std::fs::read(path("thesis.txt")).expect("a file of ours"), b"my only copy");
+}
+
+#[tokio::test]
 async fn a_backup_is_checked_without_being_restored() {
     let relay = TestRelay::start(1).await;
     relay.cluster().see_voters(1).await;

@@ -54,9 +54,7 @@ impl Paths {
         // One relay on this computer has several names.
         let origin = relay.origin().replace("//localhost:", "//127.0.0.1:");
         let name = Hash::of(&[origin.as_bytes(), b" ", folder.as_os_str().as_encoded_bytes()].concat());
-        let directory = directory()?;
-        os::make_folders(&directory).map_err(|error| Failure::unwritable(&directory, &error))?;
-        Ok(Paths { stem: directory.join(format!("{:.32}", name.to_string())) })
+        Ok(Paths { stem: directory()?.join(format!("{:.32}", name.to_string())) })
     }
 
     /// The [record](super::migrate) of release 0.4.0.
@@ -66,9 +64,17 @@ impl Paths {
 
     /// `None` if another process follows the folder.
     pub fn lock(&self) -> Result<Option<File>, Failure> {
+        let directory = os::folder_of(&self.stem);
+        os::make_folders(directory).map_err(|error| Failure::unwritable(directory, &error))?;
+
         let path = self.stem.with_extension("lock");
         let file = File::create(&path).map_err(|error| Failure::unwritable(&path, &error))?;
         Ok(file.try_lock().ok().map(|()| file))
+    }
+
+    /// Whether the folder has been opened as a project.
+    pub fn exist(&self) -> bool {
+        self.stem.with_extension(CACHE).exists()
     }
 
     /// A damaged cache is as good as none.

@@ -105,6 +105,23 @@ pub fn folder(path: &Path) -> Result<PathBuf, Failure> {
     Ok(folder)
 }
 
+/// Fails if a project of this relay would read a file that is written to `path`. It may also have one of its texts there.
+pub fn check_outside(relay: &Link, path: &Path) -> Result<(), Failure> {
+    let Ok(parent) = folder(os::folder_of(path)) else { return Ok(()) };
+    let path = parent.join(path.file_name().unwrap_or_default());
+
+    // A project skips hidden files and folders.
+    let is_visible =
+        |entry: &&Path| entry.file_name().is_some_and(|name| !name.as_encoded_bytes().starts_with(b"."));
+    let mut folders = path.ancestors().take_while(is_visible).filter_map(Path::parent);
+    let Some(project) = folders.find(|folder| Paths::of(relay, folder).is_ok_and(|paths| paths.exist()))
+    else {
+        return Ok(());
+    };
+    let message = format!("{} would be among the texts of the project {}", path.display(), project.display());
+    Err(Failure::usage(message).hint("choose a file outside that folder"))
+}
+
 impl Project {
     /// Finds the folder's room on this relay, or creates one. The `given` options are added to its own, unless it `resets` those.
     pub async fn open(relay: &Link, path: &Path, given: &Options, resets: bool) -> Result<Project, Failure> {
