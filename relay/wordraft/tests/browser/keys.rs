@@ -77,3 +77,38 @@ async fn keys_are_shown_edited_and_deleted_without_overwriting_others() {
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn live_changes_show_no_value_that_was_deleted_or_overwritten() {
+    let relay = TestRelay::start(1).await;
+    let room = relay.room();
+    let browser = Browser::start_without_disk().await;
+    let tab = browser.open(&format!("{}/keys", relay.link())).await;
+
+    // A change that comes before the tab has begun to watch is not listed.
+    let see_watching = async || {
+        testkit::until("a live change", TIMEOUT, async || {
+            room.put("kv/probe", "now").await.unwrap().ok();
+            let changes = tab.text("#changes").await;
+            if changes.contains("probe") { Ok(changes) } else { Err(changes) }
+        })
+        .await
+    };
+    see_watching().await;
+    room.put("kv/deleted", "quokka").await.unwrap().ok();
+    room.put("kv/overwritten", "wombat").await.unwrap().ok();
+    see(&tab, "#changes", "wombat").await;
+    see(&tab, "#changes", "quokka").await;
+
+    room.delete("kv/deleted").await.unwrap().ok();
+    room.put("kv/overwritten", "current").await.unwrap().ok();
+    see(&tab, "#changes", "current").await;
+    let changes = tab.text("#changes").await;
+    assert!(!changes.contains("quokka") && !changes.contains("wombat"), "{changes}");
+
+    // The new node of this tab applies the whole log again.
+    tab.reload().await;
+    let changes = see_watching().await;
+    assert!(!changes.contains("deleted") && !changes.contains("overwritten"), "{changes}");
+}

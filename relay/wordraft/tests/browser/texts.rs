@@ -161,8 +161,28 @@ async fn a_draft_survives_the_first_text_of_another_member() {
     relay.room().post("documents?name=first", "a rose").await.unwrap().ok();
     tab.element("#documents .name").await;
     tab.click(".paste button").await;
-    assert_eq!(tab.text("#job[data-state=done] #job-title").await, "My essay so far …");
+    assert_eq!(tab.text("#job[data-state=done] #job-title").await, "Pasted text 1");
     tab.until("!document.querySelector('#pasted')", TIMEOUT).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn texts_that_are_pasted_without_a_title_are_numbered_and_not_named_after_their_words() {
+    let relay = TestRelay::start(1).await;
+    let browser = Browser::start().await;
+    let tab = open(&browser, &relay).await;
+    let names = "[...document.querySelectorAll('#documents .name')].map((name) => name.innerText).join()";
+    for (text, listed) in
+        [("My quokka is ill", "Pasted text 1"), ("Her quokka is well", "Pasted text 1,Pasted text 2")]
+    {
+        tab.click("#paste").await;
+        tab.type_into("#pasted", text).await;
+        tab.click(".paste button").await;
+        tab.until(&format!("{names} == '{listed}'"), TIMEOUT).await;
+    }
+
+    let listed = relay.room().get("documents").await.unwrap().ok().text();
+    assert!(!listed.contains("quokka"), "{listed}");
 }
 
 #[tokio::test]
@@ -241,9 +261,9 @@ async fn people_see_their_own_count_and_who_deleted_their_text() {
     assert_eq!(tab.run("return document.activeElement.id").await, "phrase");
 
     let listed = relay.room().get("documents").await.unwrap().ok().json();
-    let is_essay = |text: &&serde_json::Value| text["name"].as_str().unwrap().starts_with("my own");
+    let is_essay = |text: &&serde_json::Value| text["name"].as_str().unwrap().starts_with("Pasted text");
     let essay = listed["documents"].as_array().unwrap().iter().find(is_essay).unwrap();
     relay.room().delete(&format!("documents/{}", essay["id"].as_str().unwrap())).await.unwrap().ok();
-    tab.until("document.querySelector('.problem li')?.innerText.endsWith('deleted my own essay …')", TIMEOUT)
+    tab.until("document.querySelector('.problem li')?.innerText.endsWith('deleted Pasted text 1')", TIMEOUT)
         .await;
 }

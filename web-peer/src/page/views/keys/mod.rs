@@ -56,7 +56,7 @@ fn Store(props: &Props) -> Html {
                 <time>{ format::clock(change.at) }</time>
                 <div>
                     <button class="link" onclick={on_select.reform(move |_| Some(key.clone()))}><code>{ change.key.as_str() }</code></button>
-                    <p><bdi>{ change.text.clone() }</bdi></p>
+                    <p><bdi>{ change.text() }</bdi></p>
                 </div>
             </li>
         }

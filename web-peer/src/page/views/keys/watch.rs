@@ -6,7 +6,7 @@ use base::limits;
 use base::time::Time;
 use futures_util::future::abortable;
 use gloo_timers::future::TimeoutFuture;
-use node::api::{Consistency, ErrorCode, KeyQuery, Reply, Request, RequestError};
+use node::api::{Consistency, ErrorCode, KeyQuery, KeyView, Reply, Request, RequestError};
 use node::state_machine::{Key, KeyEvent, KeyHappened, Version};
 use std::collections::{BTreeMap, VecDeque};
 use yew::platform::spawn_local;
@@ -36,15 +36,30 @@ pub struct Change {
     pub at: Time,
     pub key: Key,
     pub version: Version,
-    pub text: String,
+    action: &'static str,
+    /// The start of the value that was set, for as long as the key has it.
+    preview: Option<String>,
+    by: Option<String>,
+}
+
+impl Change {
+    pub fn text(&self) -> String {
+        let mut text = self.action.to_owned();
+        for (word, part) in [(" to ", &self.preview), (" by ", &self.by)] {
+            if let Some(part) = part {
+                text.extend([word, part]);
+            }
+        }
+        text
+    }
 }
 
 impl Store {
     fn apply(&mut self, KeyEvent { key, version, happened, by }: KeyEvent) {
-        let text = match &happened {
-            KeyHappened::Put { value, .. } => format!("set to {}", preview(value)),
-            KeyHappened::Deleted => "deleted".to_owned(),
-            KeyHappened::Expired => "expired".to_owned(),
+        let (action, preview) = match &happened {
+            KeyHappened::Put { value, .. } => ("set", Some(preview(value))),
+            KeyHappened::Deleted => ("deleted", None),
+            KeyHappened::Expired => ("expired", None),
         };
         match happened {
             KeyHappened::Put { .. }
@@ -55,14 +70,33 @@ impl Store {
             KeyHappened::Put { .. } => self.has_more = true,
             KeyHappened::Deleted | KeyHappened::Expired => _ = self.keys.remove(&key),
         }
-        let text = by.map_or(text.clone(), |by| format!("{text} by {}", by.name));
+
+        for earlier in self.changes.iter_mut().filter(|earlier| earlier.key == key) {
+            earlier.preview = None;
+        }
         self.changes.push_front(Change {
             at: Time::from_millis(js_sys::Date::now() as u64),
             key,
             version,
-            text,
+            action,
+            preview,
+            by: by.map(|by| by.name.clone()),
         });
         self.changes.truncate(CHANGES_MAX);
+    }
+
+    fn replace_keys(&mut self, keys: Vec<KeyView>, has_more: bool) {
+        self.keys = keys.into_iter().map(|key| (key.key, key.version)).collect();
+        self.has_more = has_more;
+        self.is_loaded = true;
+        self.trouble = None;
+
+        // A key may have changed while it was not watched.
+        for change in &mut self.changes {
+            if self.keys.get(&change.key) != Some(&change.version) {
+                change.preview = None;
+            }
+        }
     }
 }
 
@@ -114,12 +148,22 @@ async fn follow(
         limit: limits::KEYS_PAGE_MAX as u32,
         values: false,
     };
-    // The watch brings a stale list up to date, and keys stay readable without a majority.
-    let listed =
-        controller.ask(Request::ListKeys { query, consistency: Consistency::Stale }).await.transpose()?;
-    let Some(Reply::Keys { keys, next, version: mut after }) = listed else { return Ok(()) };
-    store.keys = keys.into_iter().map(|key| (key.key, key.version)).collect();
-    (store.has_more, store.is_loaded, store.trouble) = (next.is_some(), true, None);
+    let list =
+        async |consistency| controller.ask(Request::ListKeys { query: query.clone(), consistency }).await;
+
+    // Keys stay readable without a majority.
+    let Some(Reply::Keys { keys, next, .. }) = list(Consistency::Stale).await.transpose()? else {
+        return Ok(());
+    };
+    store.replace_keys(keys, next.is_some());
+    shown.set(store.clone());
+
+    // A tab that has just started applies old entries of the log. A watch from its stale list would take those for live changes.
+    let Some(Ok(Reply::Keys { keys, next, version: mut after })) = list(Consistency::Linearizable).await
+    else {
+        return Ok(());
+    };
+    store.replace_keys(keys, next.is_some());
     loop {
         shown.set(store.clone());
         TimeoutFuture::new(PAUSE_MS).await;

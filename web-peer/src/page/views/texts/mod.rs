@@ -66,7 +66,7 @@ impl Piece {
                     </>
                 }
             }
-            Piece::Paste => html! { <paste::Paste /> },
+            Piece::Paste => html! { <paste::Paste model={model.clone()} /> },
             Piece::Rules => html! { <Rules /> },
         }
     }

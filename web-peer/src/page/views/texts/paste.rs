@@ -5,7 +5,7 @@ use crate::page::browser::reading::InputFile;
 use crate::page::browser::{person, storage};
 use crate::page::state::adding::Files;
 use crate::page::state::controller::use_controller;
-use crate::page::state::model::Action;
+use crate::page::state::model::{Action, Model, ModelProps};
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::markup::{value_in, value_of};
 use std::cell::RefCell;
@@ -13,8 +13,8 @@ use web_sys::HtmlInputElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-/// A text without a title is named after this many of its first words.
-const NAME_WORDS: usize = 5;
+/// A text without a title is named by this and a number. A view-only link sees names, so they must have no words of the text.
+const UNTITLED: &str = "Pasted text";
 
 pub const PASTED_TABLE: &str = "pasted table.tsv";
 
@@ -64,7 +64,7 @@ fn restore(controls: &[NodeRef; 3]) -> Option<()> {
 }
 
 #[component]
-pub fn Paste() -> Html {
+pub fn Paste(ModelProps { model }: &ModelProps) -> Html {
     let controller = use_controller();
     let mode = *use_mode();
     let controls = [use_node_ref(), use_node_ref(), use_node_ref()];
@@ -76,12 +76,14 @@ pub fn Paste() -> Html {
         });
     });
     let [name, title, text] = controls.clone();
+    let model = model.clone();
     let onsubmit = move |event: SubmitEvent| {
         event.prevent_default();
         let [name, title, text] = controls.each_ref().map(value_in);
         if text.trim().is_empty() {
             return;
         }
+        let file = file_of(&model, &title, &text);
         let is_named = DRAFT.with_borrow(|draft| draft.values[0].is_some());
         controller.dispatch(Action::Pasting(false));
         let draft = DRAFT.replace(Draft { values: [None, None, Some(String::new())], focused: None });
@@ -89,7 +91,7 @@ pub fn Paste() -> Html {
             if is_named {
                 person::set_name(&name).await;
             }
-            if controller.add(Files::Made(vec![file_of(&title, &text)], Vec::new()), mode).await {
+            if controller.add(Files::Made(vec![file], Vec::new()), mode).await {
                 save().await;
             } else {
                 DRAFT.set(draft);
@@ -116,21 +118,24 @@ pub fn Paste() -> Html {
     }
 }
 
-fn file_of(title: &str, text: &str) -> InputFile {
+fn file_of(model: &Model, title: &str, text: &str) -> InputFile {
+    // The title is not the file's name, since one that ends in `.html` would choose a format.
+    let name = if is_table(text) { PASTED_TABLE.to_owned() } else { next_name(model) };
+
     // An ASCII slash would make a folder of the title's beginning.
-    let name = name_of(text);
     let title = title.replace(char::is_control, " ").replace('/', "∕");
     let title = Some(title.trim()).filter(|title| !title.is_empty()).unwrap_or(&name).to_owned();
     InputFile { title: Some(title), ..InputFile::of(&name, text.as_bytes()) }
 }
 
-/// The first words, without punctuation: a name that ends in `.html` would choose a format.
-fn name_of(text: &str) -> String {
-    let words = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
-    let name: String = words.take(NAME_WORDS).collect::<Vec<_>>().join(" ").chars().take(40).collect();
-    // Spreadsheets copy rows as lines of tab-separated values. Indented paragraphs begin with their tab.
-    if text.lines().nth(1).is_some() && text.lines().take(20).all(|line| line.trim_start().contains('\t')) {
-        return PASTED_TABLE.to_owned();
-    }
-    if name.is_empty() { "pasted text".to_owned() } else { name + " …" }
+/// Spreadsheets copy rows as lines of tab-separated values. Indented paragraphs begin with their tab.
+fn is_table(text: &str) -> bool {
+    text.lines().nth(1).is_some() && text.lines().take(20).all(|line| line.trim_start().contains('\t'))
+}
+
+/// A name that no text has, since a namesake would raise the question whether to replace it.
+fn next_name(model: &Model) -> String {
+    let number_in = |name: &str| name.strip_prefix(UNTITLED)?.trim_start().parse::<u32>().ok();
+    let latest = model.documents.values().filter_map(|text| number_in(&text.name)).max();
+    format!("{UNTITLED} {}", latest.map_or(1, |latest| u64::from(latest) + 1))
 }
