@@ -88,7 +88,7 @@ pub struct HandInView {
     pub name: String,
     /// Whether the pupil can hand in, or read the other texts.
     pub state: RoundState,
-    /// The text that was handed in with the same `wordraft-client-key`.
+    /// The text that was handed in with the same `wordraft-client-key`, under the name in `wordraft-client`.
     pub own: Option<HandedIn>,
     /// The other texts of a revealed round. Empty until then.
     pub others: Vec<HandedIn>,

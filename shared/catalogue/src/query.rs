@@ -87,6 +87,15 @@ pub struct HandIn {
     pub author: String,
 }
 
+impl HandIn {
+    /// Finds the text that a hand-in of this pupil would replace. The name may be the one that was typed, or a teacher's correction.
+    pub fn position_of(pupil: &Pupil, texts: &[HandIn]) -> Option<usize> {
+        let as_typed = texts.iter().position(|text| text.pupil == *pupil);
+        as_typed
+            .or_else(|| texts.iter().position(|text| Pupil::new(text.pupil.browser, &text.author) == *pupil))
+    }
+}
+
 impl Catalogue {
     pub fn answer(&self, query: &Query, texts: &dyn Texts) -> Answer {
         match query {

@@ -20,7 +20,7 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base::ids::{DocumentId, Hash, RoomName};
 use bytes::{Bytes, BytesMut};
@@ -45,6 +45,8 @@ pub struct Pupil {
     round: Round,
     /// Set if the request has a key. One key is a different author in each round.
     author: Option<Author>,
+    /// Whether the request has a name. Otherwise its author has a placeholder.
+    is_named: bool,
     is_proxied: bool,
 }
 
@@ -74,8 +76,17 @@ impl FromRequestParts<Shared> for Pupil {
         let author = client.and_then(|client| client.in_round(round.number));
         let author = author.map(|author| Author { name: normalised(&author.name), ..author });
         let is_proxied = super::origin::is_proxied(parts.version, &parts.headers);
+        let is_named = parts.headers.contains_key(super::NAME_HEADER);
         let writers = state.writers.clone();
-        Ok(Pupil { node: node.for_client(author.clone()), room, writers, round, author, is_proxied })
+        Ok(Pupil {
+            node: node.for_client(author.clone()),
+            room,
+            writers,
+            round,
+            author,
+            is_named,
+            is_proxied,
+        })
     }
 }
 
@@ -98,16 +109,22 @@ fn check_token(state: &Shared, given: &HandInToken, room: &RoomName, round: u32)
 }
 
 impl Pupil {
+    /// Pupils share browsers, so a key without a name identifies no pupil.
+    fn identity(&self) -> Option<catalogue::Pupil> {
+        let author = self.author.as_ref().filter(|_| self.is_named)?;
+        Some(catalogue::Pupil::new(author.id, &author.name))
+    }
+
     async fn view(&self) -> ApiResult<HandInView> {
-        Ok(self.node.hand_ins(&self.round, self.author.as_ref().map(|author| author.id)).await?)
+        Ok(self.node.hand_ins(&self.round, self.identity().as_ref()).await?)
     }
 
     /// Tells the teacher whether this pupil is still writing.
-    fn note_progress(&self, view: &HandInView, is_named: bool) {
+    fn note_progress(&self, view: &HandInView) {
         let Some(author) = &self.author else { return };
         let round = (self.room.clone(), self.round.number);
         if view.own.is_none() && view.state == api::RoundState::Open {
-            self.writers.note(round, author.id, is_named.then_some(author.name.clone()), Instant::now());
+            self.writers.note(round, author.id, self.is_named.then_some(author.name.clone()), Instant::now());
         } else {
             self.writers.forget(round, author.id);
         }
@@ -123,16 +140,16 @@ fn check_open(round: &Round) -> ApiResult<()> {
 
 /// Show a round to a pupil
 ///
-/// The round's token opens this route too. The header `wordraft-client-key` says whose text is the pupil's own. Until there is
-/// one, the teacher sees the name in `wordraft-client` among those who are still writing.
+/// The round's token opens this route too. The headers `wordraft-client` and `wordraft-client-key` together say which text is the
+/// pupil's own. Until there is one, the teacher sees that name among those who are still writing.
 #[utoipa::path(
     get, path = "/rounds/{round}/texts", tag = "rooms", operation_id = "list_hand_ins",
     params(("round" = u32, Path, description = "The round's number")),
     responses((status = 200, body = HandInView)),
 )]
-pub async fn list(_: NoParameters, pupil: Pupil, headers: HeaderMap) -> ApiResult<impl IntoResponse> {
+pub async fn list(_: NoParameters, pupil: Pupil) -> ApiResult<impl IntoResponse> {
     let view = pupil.view().await?;
-    pupil.note_progress(&view, headers.contains_key(super::NAME_HEADER));
+    pupil.note_progress(&view);
     Ok(uncached(view))
 }
 
@@ -180,10 +197,9 @@ fn tidy(name: Option<String>) -> ApiResult<Option<String>> {
 pub async fn add(
     Query(parameters): Query<HandInParameters>,
     pupil: Pupil,
-    headers: HeaderMap,
     body: Body,
 ) -> ApiResult<Response> {
-    let Some(author) = pupil.author.clone().filter(|_| headers.contains_key(super::NAME_HEADER)) else {
+    let Some(identity) = pupil.identity() else {
         let error = ApiError::bad_request("a hand-in needs a name and a key");
         return Err(error.hint("send the headers wordraft-client and wordraft-client-key"));
     };
@@ -192,7 +208,7 @@ pub async fn add(
     let title = tidy(parameters.title)?
         .or_else(|| file.clone())
         .unwrap_or_else(|| node::authorship::UNTITLED.to_owned());
-    let permit = quotas::CONTRIBUTED.admit(Contributor::Client(author.id)).await?;
+    let permit = quotas::CONTRIBUTED.admit(Contributor::Client(identity.browser)).await?;
 
     let is_proxied = pupil.is_proxied;
     let add = |reading| async move {
@@ -202,13 +218,10 @@ pub async fn add(
             Some(text) => text,
             None => pupil.node.read_hand_in::<ApiError>(file.unwrap_or_default(), content).await?,
         };
-        pupil
-            .node
-            .hand_in(&pupil.round, catalogue::Pupil::new(author.id, &author.name), &title, text)
-            .await?;
+        pupil.node.hand_in(&pupil.round, identity, &title, text).await?;
 
         let view = pupil.view().await?;
-        pupil.note_progress(&view, true);
+        pupil.note_progress(&view);
         Ok(Json(view).into_response())
     };
     Ok(keep_alive::answer_change(is_proxied, add).await)
@@ -233,7 +246,8 @@ fn too_large() -> ApiError {
 
 /// Read a text of a round
 ///
-/// The round's token opens this route too: for the pupil's own text, and for all once the round is revealed.
+/// The round's token opens this route too: for the text of the pupil whom `wordraft-client` and `wordraft-client-key` name, and
+/// for all once the round is revealed.
 #[utoipa::path(
     get, path = "/rounds/{round}/texts/{document}", tag = "rooms", operation_id = "read_hand_in",
     params(

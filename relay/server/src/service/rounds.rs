@@ -6,7 +6,6 @@ use super::{ServiceResult, request_error, unpack};
 use crate::driver::NodeHandle;
 use crate::intake::{self, Event, Kind, Task, Unreadable};
 use api::{HAND_IN_BYTES_MAX, HandInView, HandedIn, ROUND_FIELD};
-use base::ids::NodeId;
 use bytes::Bytes;
 use catalogue::{Answer, Edit, Placement, Pupil, Query, Rights, Round, RoundKey, RoundState, Upload};
 use futures_util::stream;
@@ -78,8 +77,8 @@ impl NodeHandle {
         self.edit(edit, Rights::All).await?.round.ok_or_else(super::unexpected_reply)
     }
 
-    /// All that a pupil may learn of a round. If several have used the `browser`, the latest text is its own.
-    pub(crate) async fn hand_ins(&self, round: &Round, browser: Option<NodeId>) -> ServiceResult<HandInView> {
+    /// All that a pupil may learn of a round. Without a `pupil`, no text is the own one.
+    pub(crate) async fn hand_ins(&self, round: &Round, pupil: Option<&Pupil>) -> ServiceResult<HandInView> {
         let answer = self.read_catalogue(Query::HandIns { round: round.number }).await?;
         let mut texts = unpack!(answer, Answer::HandIns(texts) => texts)?;
         let view = |text: catalogue::HandIn| HandedIn {
@@ -89,11 +88,10 @@ impl NodeHandle {
             added_at: text.added_at,
         };
 
+        let own = pupil.and_then(|pupil| catalogue::HandIn::position_of(pupil, &texts));
+        let own = own.map(|at| view(texts.remove(at)));
+
         texts.sort_by_key(|text| (text.added_at, text.id));
-        let own = texts
-            .iter()
-            .rposition(|text| Some(text.pupil.browser) == browser)
-            .map(|at| view(texts.remove(at)));
         let mut others = Vec::new();
         if round.state == RoundState::Revealed {
             others.extend(texts.into_iter().map(view));

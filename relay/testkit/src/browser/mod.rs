@@ -70,42 +70,54 @@ pub struct ConsoleMessage {
 }
 
 impl Browser {
+    /// Unlike a loopback address, this name gives a page over plain HTTP no secure context.
+    pub const INSECURE_HOST: &str = "laptop.test";
+
     pub async fn start() -> Browser {
-        Browser::launch(&[], json!({}), None).await
+        Browser::launch(&[], json!({}), &[]).await
     }
 
     /// Trusts the certificate authority whose public key (SubjectPublicKeyInfo) has this SHA-256 hash.
     pub async fn start_trusting(authority: &[u8]) -> Browser {
         let trust =
             format!("--ignore-certificate-errors-spki-list={}", data_encoding::BASE64.encode(authority));
-        Browser::launch(&[], json!({}), Some(trust)).await
+        Browser::launch(&[], json!({}), &[&trust]).await
     }
 
     /// With the throttling of hidden tabs that chromedriver switches off otherwise.
     pub async fn start_throttled() -> Browser {
-        Browser::launch(&THROTTLING_SWITCHES, json!({}), None).await
+        Browser::launch(&THROTTLING_SWITCHES, json!({}), &[]).await
     }
 
     /// With site data blocked, so that tabs keep everything in memory.
     pub async fn start_without_disk() -> Browser {
-        Browser::launch(&[], json!({ "profile.default_content_setting_values.cookies": 2 }), None).await
+        Browser::launch(&[], json!({ "profile.default_content_setting_values.cookies": 2 }), &[]).await
+    }
+
+    /// A phone in a classroom. It finds loopback under [`Browser::INSECURE_HOST`], with the profile that [`Browser::close`] has
+    /// returned, or a new one.
+    pub async fn start_phone(profile: Option<TempDir>) -> Browser {
+        let profile =
+            profile.unwrap_or_else(|| tempfile::tempdir().expect("a directory for a test can be made"));
+        let rule = format!("--host-resolver-rules=MAP {} 127.0.0.1", Browser::INSECURE_HOST);
+        Browser::launch_with(profile, &[], json!({}), &[&rule, "--no-proxy-server"]).await
     }
 
     /// With the profile that [`Browser::close`] has returned.
     pub async fn start_with(profile: TempDir) -> Browser {
-        Browser::launch_with(profile, &[], json!({}), None).await
+        Browser::launch_with(profile, &[], json!({}), &[]).await
     }
 
-    async fn launch(excluded_switches: &[&str], preferences: Value, switch: Option<String>) -> Browser {
+    async fn launch(excluded_switches: &[&str], preferences: Value, switches: &[&str]) -> Browser {
         let profile = tempfile::tempdir().expect("a directory for a test can be made");
-        Browser::launch_with(profile, excluded_switches, preferences, switch).await
+        Browser::launch_with(profile, excluded_switches, preferences, switches).await
     }
 
     async fn launch_with(
         profile: TempDir,
         excluded_switches: &[&str],
         preferences: Value,
-        switch: Option<String>,
+        switches: &[&str],
     ) -> Browser {
         require_page("index.html");
         let mut command = Command::new(program("CHROMEDRIVER", &["chromedriver"]));
@@ -113,7 +125,7 @@ impl Browser {
         command.arg(format!("--port={}", crate::reserve_port()));
         let mut driver = Process::start("chromedriver", command);
         let port = driver.logged("a port", driver_port).await;
-        let capabilities = capabilities(profile.path(), excluded_switches, &preferences, switch);
+        let capabilities = capabilities(profile.path(), excluded_switches, &preferences, switches);
         Browser::connect(driver, port, capabilities, profile).await
     }
 
@@ -237,11 +249,11 @@ fn capabilities(
     profile: &Path,
     excluded_switches: &[&str],
     preferences: &Value,
-    switch: Option<String>,
+    switches: &[&str],
 ) -> Capabilities {
-    let mut arguments: Vec<String> = ARGUMENTS.iter().map(|argument| (*argument).to_owned()).collect();
+    let mut arguments: Vec<String> =
+        ARGUMENTS.iter().chain(switches).map(|argument| (*argument).to_owned()).collect();
     arguments.push(format!("--user-data-dir={}", profile.display()));
-    arguments.extend(switch);
     let browser = program("CHROMIUM", &["chromium", "chromium-browser", "google-chrome"]);
     let capabilities = json!({
         "goog:chromeOptions": {

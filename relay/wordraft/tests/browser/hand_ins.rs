@@ -7,6 +7,11 @@ use testkit::cluster::TIMEOUT;
 use testkit::machine::{Machine, start_all};
 use testkit::{Browser, Tab};
 
+/// A name counts once its field loses the focus.
+pub async fn enter_name(pupil: &Tab, name: &str) {
+    pupil.type_into("#pupil-name", &format!("{name}\u{e004}")).await;
+}
+
 pub async fn hand_in(pupil: &Tab, text: &str) {
     pupil.type_into("#pupil-title", "Summer").await;
     pupil.type_into("#pupil-text", text).await;
@@ -33,7 +38,7 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     let link = scanned(&teacher, 0).await;
 
     let ana = browser.open(&link).await;
-    ana.type_into("#pupil-name", "Ana").await;
+    enter_name(&ana, "Ana").await;
     ana.has_no_barriers("hand-in-form").await;
     shows(&teacher, "#projector .writing", "Ana").await;
     teacher.screenshot("round-still-writing").await;
@@ -102,15 +107,17 @@ async fn a_pupil_whose_name_was_corrected_replaces_her_text_and_another_name_is_
     let describe = ["documents", "describe", "author=Aan", "--field=author=Ana", "--relay", &link];
     testkit::wordraft(&describe, b"").await.output();
 
-    // Returns the question that the pupil has confirmed.
+    // Returns the last question that the pupil has confirmed.
     let correct = async |name: &str, text: &str| {
         pupil.reload().await;
         pupil.click("#correct").await;
         pupil.element("#pupil-text").await;
         pupil.run("window.confirm = question => (window.asked = question, true)").await;
-        for (control, value) in [("#pupil-name", name), ("#pupil-text", text)] {
-            pupil.run(&format!("document.querySelector('{control}').value = '{value}'")).await;
-        }
+        pupil
+            .run("for (const id of ['pupil-name', 'pupil-text']) document.getElementById(id).value = ''")
+            .await;
+        enter_name(&pupil, name).await;
+        pupil.type_into("#pupil-text", text).await;
         pupil.click("#send").await;
         shows(&pupil, "#own .essay", text).await;
         pupil.run("return window.asked").await.as_str().unwrap().to_owned()

@@ -46,6 +46,7 @@ mod relays;
 mod restored;
 mod rooms;
 mod saved;
+mod shared_phone;
 mod site;
 mod size;
 mod stores;

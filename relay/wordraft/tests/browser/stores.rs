@@ -129,6 +129,7 @@ async fn the_saved_answers_and_a_pupils_hand_in_of_every_release_are_shown() {
         let (relay, tab, paths) = restore(&browser, &store, 1).await;
         let url = |whose: &str| relay.http().url(paths[whose].as_str().expect("a path"));
         tab.goto(&url("pupil")).await;
+        crate::hand_ins::enter_name(&tab, "Zoë").await;
         shows(&tab, "#own .essay", DRAFT).await;
 
         let teacher = browser.open(&url("teacher")).await;

@@ -206,6 +206,29 @@ async fn pupils_who_share_a_browser_keep_their_own_texts_exactly_as_typed() {
 }
 
 #[tokio::test]
+async fn a_shared_browser_is_shown_only_the_text_of_the_pupil_whom_it_names() {
+    let class = Class::start().await;
+    let token = class.open("Holidays").await;
+    let ana = class.pupil(&token, "Ana", "shared");
+    let ben = class.pupil(&token, "Ben", "shared");
+    let hers = own_id(ana.hand_in(1, "Sea", "her words").await);
+
+    assert_eq!(ben.get("1/texts").await.ok().json()["own"], Value::Null);
+    assert_eq!(ben.get(&format!("1/texts/{hers}")).await.status, 404);
+    let without_name = async |path: &str| {
+        let request = ana.http.request(Method::GET, &format!("{LOBBY}/rounds/1/texts{path}"));
+        Answer::of(request.header("wordraft-client-key", &ana.key)).await.unwrap()
+    };
+    assert_eq!(without_name("").await.ok().json()["own"], Value::Null);
+    assert_eq!(without_name(&format!("/{hers}")).await.status, 404);
+
+    let his = own_id(ben.hand_in(1, "Hills", "his words").await);
+    assert_eq!(own_id(ana.get("1/texts").await), hers);
+    assert_eq!(ana.get(&format!("1/texts/{hers}")).await.text(), "her words");
+    assert_eq!(ana.get(&format!("1/texts/{his}")).await.status, 404);
+}
+
+#[tokio::test]
 async fn a_name_in_another_normalisation_is_the_same_pupil() {
     let class = Class::start().await;
     let token = class.open("Holidays").await;
@@ -261,6 +284,10 @@ async fn a_pupil_whose_name_the_teacher_has_corrected_replaces_her_text() {
     let id = own_id(class.pupil(&token, "ana", "one").hand_in(1, "Home", "a first draft").await);
     let change = json!({ "texts": [{ "text": id, "fields": { "author": "Ana Lopez" } }] });
     Answer::of(class.teacher.request(Method::PATCH, "documents").json(&change)).await.unwrap().ok();
+
+    for name in ["ana", "Ana Lopez"] {
+        assert_eq!(own_id(class.pupil(&token, name, "one").get("1/texts").await), id);
+    }
 
     class.pupil(&token, "Ana Lopez", "one").hand_in(1, "Home", "corrected").await.ok();
     class.pupil(&token, "Ana Lopez", "two").hand_in(1, "Home", "a namesake").await.ok();

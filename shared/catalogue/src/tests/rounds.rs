@@ -85,6 +85,27 @@ fn a_teachers_correction_of_a_name_outlasts_the_next_draft() {
 }
 
 #[test]
+fn a_text_is_a_pupils_own_only_by_her_browser_and_her_typed_or_corrected_name() {
+    let mut room = Room::new();
+    open(&mut room, "Monday").unwrap();
+    let (hers, _) = hand_in(&mut room, 1, "Aad", "hers").unwrap().upload.unwrap();
+    let (his, _) = hand_in(&mut room, 1, "Ben", "his").unwrap().upload.unwrap();
+    let (misnamed, _) = hand_in(&mut room, 1, "Cem", "another").unwrap().upload.unwrap();
+    room.set(hers, &[("author", "Ada")]);
+    room.set(misnamed, &[("author", "Ben")]);
+
+    let Answer::HandIns(mut texts) = room.catalogue.answer(&Query::HandIns { round: 1 }, &room.shelf) else {
+        panic!()
+    };
+    texts.sort_by_key(|text| text.id == his);
+    let own = |browser, name| {
+        crate::HandIn::position_of(&Pupil::new(member(browser), name), &texts).map(|at| texts[at].id)
+    };
+    assert_eq!([own(9, "aad"), own(9, "Ada"), own(9, "Ben")], [Some(hers), Some(hers), Some(his)]);
+    assert_eq!([own(9, "Dora"), own(8, "Ada"), own(8, "Ben")], [None; 3]);
+}
+
+#[test]
 fn a_round_that_closes_during_a_hand_in_does_not_get_it() {
     let mut room = Room::new();
     open(&mut room, "Monday").unwrap();

@@ -24,10 +24,11 @@ pub fn Entrance(ModelProps { model }: &ModelProps) -> Html {
         Some(Connection::Refused { reason, remedy: Remedy::Unknown }) => Some(reason),
         _ => None,
     };
+    let pupil_name = use_state(|| None);
     let is_deleted = use_is_deleted(unexplained.is_some());
     let Some(is_deleted) = is_deleted else { return Html::default() };
     if let Some(token) = hand_in_token() {
-        return html! { <HandIn {token} /> };
+        return html! { <HandIn {token} name={(*pupil_name).clone()} /> };
     }
 
     if let Some(reason) = unexplained
@@ -57,7 +58,7 @@ pub fn Entrance(ModelProps { model }: &ModelProps) -> Html {
             } else {
                 <h2>{ "Join a room" }</h2>
             }
-            <CodeForm />
+            <CodeForm on_pupil={move |name| pupil_name.set(Some(name))} />
             <list::Rooms is_inside=false />
             if !address::is_entrance() {
                 <LinkForm />
@@ -105,8 +106,14 @@ fn explain(reason: &str, place: &RoomAddress) -> Option<[String; 2]> {
     Some(["This link does not open the room".to_owned(), sentence(reason.to_owned())])
 }
 
+#[derive(PartialEq, Properties)]
+struct CodeFormProps {
+    /// Reports the name that came with a round's code. The address then has that round's token.
+    on_pupil: Callback<String>,
+}
+
 #[component]
-fn CodeForm() -> Html {
+fn CodeForm(props: &CodeFormProps) -> Html {
     let code = use_node_ref();
     let name = use_node_ref();
     let work = use_work();
@@ -124,16 +131,18 @@ fn CodeForm() -> Html {
     });
 
     let fields = [code.clone(), name.clone()];
+    let on_pupil = props.on_pupil.clone();
     let onsubmit = work.on(async move || {
         let [code, name] = fields.map(|field| value_in(&field));
         let request = serde_json::to_string(&JoinRequest { code }).ok();
         let Joined { room, invitation, hand_in } = call("POST", "/api/v1/join", request).await?;
-        person::set_name(&name).await;
         if let Some(token) = hand_in {
             address::replace_address(&format!("/join#{token}"));
-            address::reload();
+            on_pupil.emit(person::tidy(&name));
             return Ok(());
         }
+
+        person::set_name(&name).await;
         link::open(&room, invitation.as_deref().and_then(Pass::parse)).await
     });
     html! {

@@ -1,14 +1,15 @@
 //! Hand-ins as a pupil sees them: a form, the own text, and the others' once the round is revealed.
 
+use super::hand_in_form::{Form, NameForm};
 use super::pupil::{Draft, Pupil};
-use super::use_work;
+use super::{migrate, visit};
+use crate::page::browser::address;
 use crate::page::browser::format::{capitalised, clock, plural};
-use crate::page::browser::{address, person};
-use crate::page::widgets::markup::{value_in, warning};
+use crate::page::widgets::markup::warning;
 use api::{HandInToken, HandInView, HandedIn, RoundState};
 use base::ids::DocumentId;
-use gloo_timers::callback::Timeout;
-use web_sys::{Blob, HtmlInputElement};
+use futures_util::future::abortable;
+use gloo_timers::future::TimeoutFuture;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -18,79 +19,136 @@ const REFRESH_MS: u32 = 4000;
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub token: HandInToken,
+    /// The name that the pupil has entered together with the round's code.
+    pub name: Option<String>,
+}
+
+/// Each visit gets a new component, so that nothing of one pupil is left for the next.
+#[component]
+pub fn HandIn(props: &Props) -> Html {
+    let pupil = Pupil::unnamed(props.token.clone());
+    let arrival = use_memo((), |()| {
+        let entered = props.name.clone().map(|name| Draft { name, ..Draft::default() });
+        let left = migrate::take_draft(&pupil).or(visit::take_over(&pupil));
+        entered.or(left).unwrap_or_default()
+    });
+
+    let ended = use_state(|| 0);
+    let visits = *ended;
+    let is_first = visits == 0;
+    let arrival = if is_first { (*arrival).clone() } else { Draft::default() };
+    html! { <Visit key={visits} {pupil} {arrival} {is_first} on_end={move |()| ended.set(visits + 1)} /> }
+}
+
+#[derive(PartialEq, Properties)]
+struct VisitProps {
+    pupil: Pupil,
+    /// The name and the text with which the visit begins.
+    arrival: Draft,
+    /// After a visit has ended, a page without a name is probably not in use.
+    is_first: bool,
+    on_end: Callback<()>,
+}
+
+/// The round as the relay last showed it to a pupil.
+#[derive(Clone, PartialEq)]
+struct Seen {
+    by: Pupil,
+    round: HandInView,
+}
+
+/// Asks for the round every few seconds, and returns why that has failed. A new `revision` drops the answer that is under way.
+#[hook]
+fn use_refresh(
+    pupil: &Pupil,
+    is_in_use: bool,
+    revision: u32,
+    seen: UseStateSetter<Option<Seen>>,
+) -> Option<String> {
+    let trouble = use_state_eq(|| None);
+    let set_trouble = trouble.setter();
+    use_effect_with((pupil.clone(), revision), move |(pupil, _)| {
+        let pupil = pupil.clone();
+        let (refreshing, handle) = abortable(async move {
+            loop {
+                let answer = if is_in_use { pupil.view().await } else { pupil.public_view().await };
+                set_trouble.set(answer.as_ref().err().cloned());
+                if let Ok(round) = answer {
+                    seen.set(Some(Seen { by: pupil.clone(), round }));
+                }
+                TimeoutFuture::new(REFRESH_MS).await;
+            }
+        });
+        spawn_local(async { _ = refreshing.await });
+        move || handle.abort()
+    });
+    (*trouble).clone()
 }
 
 #[component]
-pub fn HandIn(props: &Props) -> Html {
-    let pupil = (*use_memo((), |()| Pupil::recall(props.token.clone()))).clone();
-    let view = use_state_eq(|| None::<HandInView>);
-    let trouble = use_state_eq(|| None::<String>);
-    let draft = use_state(|| pupil.draft());
-    let refreshes = use_state(|| 0);
-    // An answer that was under way during a hand-in would show the earlier text.
-    let hand_ins = use_mut_ref(|| 0);
-    use_effect_with(*refreshes, {
-        let pupil = pupil.clone();
-        let view = view.setter();
-        let trouble = trouble.setter();
-        let hand_ins = hand_ins.clone();
-        move |&done| {
-            spawn_local(async move {
-                let before = *hand_ins.borrow();
-                let answer = pupil.view().await;
-                trouble.set(answer.as_ref().err().cloned());
-                if let Some(answer) = answer.ok().filter(|_| *hand_ins.borrow() == before) {
-                    view.set(Some(answer));
-                }
-                Timeout::new(REFRESH_MS, move || refreshes.set(done + 1)).forget();
-            });
-        }
-    });
+fn Visit(props: &VisitProps) -> Html {
+    let named = use_state_eq(|| props.pupil.named(&props.arrival.name));
+    let pupil = (*named).clone();
+    // The form is shown for as long as there is a draft.
+    let draft =
+        use_state(|| Some(props.arrival.clone()).filter(|it| !it.is_blank()).or_else(|| pupil.draft()));
+    let end_in_all_tabs = visit::use_visit(&pupil, draft.as_ref(), props.on_end.clone());
 
-    let trouble =
-        trouble.as_deref().map(|why| warning(&format!("{}.", capitalised(why)))).unwrap_or_default();
-    let Some(round) = (*view).clone() else {
+    let seen = use_state_eq(|| None::<Seen>);
+    let hand_ins = use_state(|| 0);
+    let is_named = !pupil.name.is_empty();
+    let trouble = use_refresh(&pupil, is_named || props.is_first, *hand_ins, seen.setter());
+    let trouble = trouble.map(|why| warning(&format!("{}.", capitalised(&why)))).unwrap_or_default();
+    let Some(Seen { by, round }) = (*seen).clone() else {
         return html! { <section class="notice rooms" id="hand-in"><h2>{ "Hand in your text" }</h2>{ trouble }</section> };
     };
-    let is_open = round.state == RoundState::Open;
+
+    let on_typed = {
+        let draft = draft.clone();
+        let pupil = pupil.clone();
+        Callback::from(move |typed: Draft| {
+            let pupil = pupil.named(&typed.name);
+            pupil.keep_draft(Some(&typed));
+
+            // A pupil who deletes all words of a correction is still correcting.
+            let is_correcting = draft.is_some() && pupil == *named;
+            draft.set((is_correcting || !typed.is_blank()).then_some(typed));
+            named.set(pupil);
+        })
+    };
     let on_done = {
         let draft = draft.setter();
-        let pupil = pupil.clone();
-        Callback::from(move |new: Option<HandInView>| {
-            *hand_ins.borrow_mut() += 1;
+        Callback::from(move |(pupil, round): (Pupil, Option<HandInView>)| {
             pupil.keep_draft(None);
             draft.set(None);
-            if new.is_some() {
-                view.set(new);
+            hand_ins.set(*hand_ins + 1);
+            if let Some(round) = round {
+                seen.set(Some(Seen { by: pupil, round }));
             }
         })
     };
 
-    let correct = draft.setter();
-    let own = match &round.own {
+    let is_open = round.state == RoundState::Open;
+    let is_answered = by == pupil;
+    let own = match round.own.filter(|_| is_answered) {
         // What was typed stays on the screen when the round closes.
-        own if draft.is_some() || own.is_none() && is_open => {
-            let draft = (*draft)
-                .clone()
-                .unwrap_or_else(|| Draft { name: person::name().unwrap_or_default(), ..Draft::default() });
-            html! { <Form pupil={pupil.clone()} {draft} earlier={own.clone()} {is_open} {on_done} /> }
+        earlier if draft.is_some() || earlier.is_none() && is_open => {
+            let draft = Draft { name: pupil.name.clone(), ..(*draft).clone().unwrap_or_default() };
+            html! { <Form pupil={pupil.clone()} {draft} {earlier} {is_open} {on_typed} {on_done} /> }
         }
         Some(own) => {
-            let on_correct = is_open.then(|| Callback::from(move |draft| correct.set(Some(draft))));
+            let on_correct = is_open.then(|| Callback::from(move |correction| draft.set(Some(correction))));
             html! { <Own key={own.id.to_string()} pupil={pupil.clone()} text={own.clone()} {on_correct} /> }
         }
-        None => html! { <p>{ "No text was handed in from this browser." }</p> },
-    };
-    let state = match round.state {
-        RoundState::Open => {
-            "Your name appears on the class’s screen. Your teacher can read your text once you hand it in, and your classmates once the round is revealed."
+        None if !is_named => html! { <NameForm pupil={pupil.clone()} {on_typed} /> },
+        None if is_answered => {
+            html! { <p id="no-text">{ "No text was handed in under this name from this browser." }</p> }
         }
-        RoundState::Closed => "This round is closed. Your classmates can’t read your text.",
-        RoundState::Revealed => "Your teacher has revealed this round: you can read each other’s texts.",
+        None => Html::default(),
     };
     html! {
         <section class="notice rooms" id="hand-in">
-            <div><h2><bdi>{ &round.name }</bdi></h2><p id="round-state" role="status">{ state }</p></div>
+            <div><h2><bdi>{ &round.name }</bdi></h2><p id="round-state" role="status">{ promise(round.state) }</p></div>
             <div>{ trouble }</div>
             if !round.others.is_empty() {
                 <div id="others">
@@ -99,109 +157,38 @@ pub fn HandIn(props: &Props) -> Html {
                 </div>
             }
             { own }
+            if is_named {
+                { ways_out(&pupil, end_in_all_tabs) }
+            }
         </section>
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct FormProps {
-    pupil: Pupil,
-    draft: Draft,
-    /// The text that was last handed in from this browser.
-    earlier: Option<HandedIn>,
-    is_open: bool,
-    /// With the new state of the round, unless the correction was cancelled.
-    on_done: Callback<Option<HandInView>>,
-}
-
-/// At a shared computer, the next pupil may find the previous one's text.
-fn question_before_correction(HandedIn { title, author, .. }: &HandedIn, name: &str) -> String {
-    if catalogue::Pupil::is_same_name(author, name) {
-        return format!(
-            "Replace “{title}” by {author}? If you are not {author}, choose Cancel and enter your own name."
-        );
+fn promise(state: RoundState) -> &'static str {
+    match state {
+        RoundState::Open => {
+            "Your name appears on the class’s screen. Your teacher can read your text once you hand it in, and your classmates once the round is revealed."
+        }
+        RoundState::Closed => "This round is closed. Your classmates can’t read your text.",
+        RoundState::Revealed => "Your teacher has revealed this round: you can read each other’s texts.",
     }
-    format!("Hand this in as {name}? “{title}” by {author} stays handed in too.")
 }
 
-#[component]
-fn Form(props: &FormProps) -> Html {
-    let work = use_work();
-    let controls = [use_node_ref(), use_node_ref(), use_node_ref()];
-    use_effect_with((), {
-        let controls = controls.clone();
-        let Draft { name, title, text } = props.draft.clone();
-        move |()| {
-            for (control, value) in controls.iter().zip([name, title, text]) {
-                control.cast::<HtmlInputElement>().inspect(|control| control.set_value(&value));
-            }
-        }
-    });
-    let typed = {
-        let controls = controls.clone();
-        move || {
-            let [name, title, text] = controls.each_ref().map(value_in);
-            Draft { name: person::tidy(&name), title, text }
+fn ways_out(pupil: &Pupil, end_in_all_tabs: Callback<()>) -> Html {
+    let pass_on = end_in_all_tabs.reform(|_| ());
+    let leaving = pupil.clone();
+    let sign_out = move |_| {
+        let question = "What you have handed in stays handed in, but this browser can no longer show or correct it, not even under your name. An unsent text is deleted. Continue?";
+        if address::confirm(question) {
+            leaving.forget();
+            end_in_all_tabs.emit(());
         }
     };
-
-    let send = {
-        let pupil = props.pupil.clone();
-        let on_done = props.on_done.clone();
-        let earlier = props.earlier.clone();
-        let typed = typed.clone();
-        async move |file: Option<(String, Blob)>| {
-            let draft = typed();
-            if draft.name.is_empty() {
-                address::focus("pupil-name");
-                return Err("Enter your name first.".to_owned());
-            }
-            if earlier
-                .as_ref()
-                .is_some_and(|earlier| !address::confirm(&question_before_correction(earlier, &draft.name)))
-            {
-                return Ok(());
-            }
-
-            person::set_name(&draft.name).await;
-            on_done.emit(Some(pupil.hand_in(&draft, file).await?));
-            Ok(())
-        }
-    };
-    let onsubmit = work.on({
-        let send = send.clone();
-        async move || send(None).await
-    });
-    let on_file = {
-        let work = work.clone();
-        move |event: Event| {
-            let input = event.target_unchecked_into::<HtmlInputElement>();
-            let file = input.files().and_then(|files| files.get(0)).map(|file| (file.name(), file.into()));
-            input.set_value("");
-            let send = send.clone();
-            if file.is_some() {
-                work.run(async move { send(file).await });
-            }
-        }
-    };
-
-    let pupil = props.pupil.clone();
-    let oninput = move |_: InputEvent| _ = pupil.keep_draft(Some(&typed()));
-    let [name, title, text] = controls;
     html! {
-        <form autocomplete="off" {onsubmit} {oninput}>
-            <label>{ "Your name" }<input id="pupil-name" ref={name} required=true maxlength="64" autocapitalize="words" /></label>
-            <label>{ "Title" }<input id="pupil-title" ref={title} maxlength="150" /></label>
-            <label>{ "Text" }<textarea id="pupil-text" ref={text} rows="9" required=true dir="auto" /></label>
-            <div class="choices">
-                <button id="send" class="primary" disabled={!props.is_open}>{ if work.is_busy() { "Sending …" } else { "Hand in" } }</button>
-                <label class="button">{ "Or choose a file" }<input id="pupil-file" class="unseen" type="file" disabled={!props.is_open} onchange={on_file} /></label>
-                if props.earlier.is_some() {
-                    <button type="button" class="link" onclick={props.on_done.reform(|_| None)}>{ "Cancel" }</button>
-                }
-            </div>
-            { work.problem() }
-        </form>
+        <p class="choices">
+            <button id="next-pupil" class="link" onclick={pass_on}>{ "Not " }<bdi>{ &pupil.name }</bdi>{ "? Enter your name" }</button>
+            <button id="sign-out" class="link" onclick={sign_out}>{ "Shared computer? Sign out" }</button>
+        </p>
     }
 }
 
@@ -240,21 +227,9 @@ fn Own(TextProps { pupil, text, on_correct }: &TextProps) -> Html {
     use_effect_with((), |()| _ = address::focus("receipt"));
 
     let correct = on_correct.as_ref().zip(content.clone().and_then(Result::ok)).map(|(on_correct, content)| {
-        let draft = Draft { name: text.author.clone(), title: text.title.clone(), text: content };
+        let draft = Draft { name: pupil.name.clone(), title: text.title.clone(), text: content };
         html! { <button id="correct" onclick={on_correct.reform(move |_| draft.clone())}>{ "Correct it" }</button> }
     });
-    let pupil = pupil.clone();
-    let leave = move |_| {
-        if address::confirm(
-            "Your text stays handed in, but this browser can no longer show or correct it. Continue?",
-        ) {
-            pupil.forget();
-            spawn_local(async {
-                person::set_name("").await;
-                address::reload();
-            });
-        }
-    };
     html! {
         <div id="own">
             <div id="receipt" class="suggestion" tabindex="-1">
@@ -265,7 +240,6 @@ fn Own(TextProps { pupil, text, on_correct }: &TextProps) -> Html {
                 { correct }
             </div>
             { essay(content.as_ref()) }
-            <button id="next-pupil" class="link" onclick={leave}>{ "Shared computer? Sign out for the next person" }</button>
         </div>
     }
 }

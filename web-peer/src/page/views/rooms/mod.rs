@@ -2,13 +2,16 @@
 
 mod entrance;
 mod hand_in;
+mod hand_in_form;
 mod invite;
 mod list;
+mod migrate;
 mod new;
 mod projector;
 mod pupil;
 mod rounds;
 mod site;
+mod visit;
 
 use crate::page::browser::address;
 use crate::page::browser::format::{capitalised, sentence};

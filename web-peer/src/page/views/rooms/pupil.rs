@@ -3,21 +3,33 @@
 use crate::page::browser::address::{local, session};
 use crate::page::browser::format::readable;
 use crate::page::browser::http::{parameters, reason_of};
-use crate::page::browser::person;
 use api::{HAND_IN_BYTES_MAX, HandInToken, HandInView, ROOMS_PATH};
-use base::ids::DocumentId;
+use base::ids::{DocumentId, NodeId};
 use js_sys::encode_uri_component;
+use std::fmt;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{Blob, Headers, RequestInit, Response, window};
+use web_sys::{Blob, Headers, RequestInit, Response, Storage, window};
 
 const LOST: &str = "the teacher’s computer cannot be reached. Keep this page open, and try again";
 
+/// A pupil's entry with the key and the id of the text that was handed in.
+const RECEIPT: &str = "receipt";
+
+/// A pupil's entry with the text that has not been handed in yet.
+const DRAFT: &str = "draft";
+
+thread_local! {
+    /// The key of a browser that stores nothing.
+    static UNSTORED_KEY: String = random_key();
+}
+
+/// A pupil is a browser and a name. The browser's key for the round proves which text is the pupil's own.
 #[derive(Clone, PartialEq)]
 pub struct Pupil {
     token: HandInToken,
-    /// Proves which text is the pupil's own.
-    key: String,
+    /// It is empty until the pupil has entered it.
+    pub name: String,
 }
 
 /// What a pupil has typed.
@@ -26,6 +38,33 @@ pub struct Draft {
     pub name: String,
     pub title: String,
     pub text: String,
+}
+
+impl Draft {
+    pub fn parse(stored: &str) -> Option<Draft> {
+        let (name, rest) = stored.split_once('\n')?;
+        let (title, text) = rest.split_once('\n')?;
+        Some(Draft { name: name.to_owned(), title: title.to_owned(), text: text.to_owned() })
+    }
+
+    pub fn is_blank(&self) -> bool {
+        self.title.trim().is_empty() && self.text.trim().is_empty()
+    }
+}
+
+impl fmt::Display for Draft {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}\n{}\n{}", self.name, self.title, self.text)
+    }
+}
+
+/// Local storage also works over plain http, and outlasts the tab: a second scan of the code opens a new one.
+fn storage() -> Option<Storage> {
+    local().or_else(session)
+}
+
+fn stored(key: &str) -> Option<String> {
+    storage()?.get_item(key).ok()?
 }
 
 fn random_key() -> String {
@@ -37,58 +76,85 @@ fn random_key() -> String {
 }
 
 impl Pupil {
-    /// The key is in local storage, which also works over plain http, and outlasts the tab: a second scan of the code opens a new one.
-    pub fn recall(token: HandInToken) -> Pupil {
-        let mut pupil = Pupil { token, key: random_key() };
-        if let Some(storage) = local().or_else(session) {
-            match storage.get_item(&pupil.storage_key()) {
-                Ok(Some(key)) => pupil.key = key,
-                _ => _ = storage.set_item(&pupil.storage_key(), &pupil.key),
-            }
-        }
-        pupil
+    pub fn unnamed(token: HandInToken) -> Pupil {
+        Pupil { token, name: String::new() }
     }
 
-    fn storage_key(&self) -> String {
+    pub fn named(&self, name: &str) -> Pupil {
+        Pupil { token: self.token.clone(), name: name.to_owned() }
+    }
+
+    /// Where the browser's key for this round is. The names of the round's other entries begin with it.
+    pub fn storage_key(&self) -> String {
         format!("wordraft hand-in {} {}", self.token.room, self.token.round)
     }
 
-    fn draft_key(&self) -> String {
-        self.storage_key() + " draft"
+    /// Where an entry of this pupil is. It is the same for all spellings of the name that the relay takes for one.
+    fn own_key(&self, entry: &str) -> String {
+        let digest = catalogue::Pupil::new(NodeId::from_bytes([0; 10]), &self.name).name;
+        format!("{} {entry} {digest}", self.storage_key())
     }
 
-    /// For the next person at a shared computer.
-    pub fn forget(&self) {
-        for storage in [local(), session()].into_iter().flatten() {
-            _ = storage.remove_item(&self.storage_key());
+    /// The key with which the pupil has handed in, or else the browser's. It is read for each request, as another tab may sign out.
+    fn key(&self) -> String {
+        if let Some((key, _)) = stored(&self.own_key(RECEIPT)).as_deref().and_then(|it| it.split_once(' ')) {
+            return key.to_owned();
         }
-        self.keep_draft(None);
+        stored(&self.storage_key()).unwrap_or_else(|| {
+            let key = random_key();
+            let is_stored =
+                storage().is_some_and(|storage| storage.set_item(&self.storage_key(), &key).is_ok());
+            if is_stored { key } else { UNSTORED_KEY.with(Clone::clone) }
+        })
+    }
+
+    /// Notes which `key` opens the pupil's text, so that it still does after another pupil has signed out.
+    fn keep_receipt(&self, key: &str, view: &HandInView) -> Option<()> {
+        let receipt = format!("{key} {}", view.own.as_ref()?.id);
+        // The pupil may have signed out while the request was under way.
+        let storage = storage().filter(|_| self.key() == key)?;
+
+        // A text whose author the teacher has corrected has two names, and signing out under one must close it for both.
+        let own_key = self.own_key(RECEIPT);
+        for other in js_sys::Object::keys(&storage).iter().filter_map(|other| other.as_string()) {
+            let is_of_round = other.starts_with(&self.storage_key());
+            if is_of_round && other != own_key && stored(&other).as_ref() == Some(&receipt) {
+                storage.remove_item(&other).ok()?;
+            }
+        }
+        storage.set_item(&own_key, &receipt).ok()
+    }
+
+    /// Makes sure that the pupil's name no longer opens a text or a draft in this browser.
+    pub fn forget(&self) {
+        let Some(storage) = storage() else { return };
+        for key in [self.storage_key(), self.own_key(RECEIPT), self.own_key(DRAFT)] {
+            let _refused = storage.remove_item(&key);
+        }
     }
 
     pub fn draft(&self) -> Option<Draft> {
-        let stored = session()?.get_item(&self.draft_key()).ok()??;
-        let (name, rest) = stored.split_once('\n')?;
-        let (title, text) = rest.split_once('\n')?;
-        Some(Draft { name: name.to_owned(), title: title.to_owned(), text: text.to_owned() })
+        Draft::parse(&stored(&self.own_key(DRAFT))?)
     }
 
-    /// A phone may reload the page while its owner is in another app.
+    /// Saves an unsent text, unless it has no pupil yet. A phone may close the tab while its owner is in another app.
     pub fn keep_draft(&self, draft: Option<&Draft>) -> Option<()> {
-        match draft {
-            Some(Draft { name, title, text }) => {
-                session()?.set_item(&self.draft_key(), &format!("{name}\n{title}\n{text}")).ok()
-            }
-            None => session()?.remove_item(&self.draft_key()).ok(),
+        let storage = storage().filter(|_| !self.name.is_empty())?;
+        match draft.filter(|draft| !draft.is_blank()) {
+            Some(draft) => storage.set_item(&self.own_key(DRAFT), &draft.to_string()).ok(),
+            None => storage.remove_item(&self.own_key(DRAFT)).ok(),
         }
     }
 
-    async fn send(&self, below: &str, request: RequestInit, name: Option<&str>) -> Result<String, String> {
+    async fn send(&self, below: &str, request: RequestInit, key: Option<&str>) -> Result<String, String> {
         let fetch = async {
             let headers = Headers::new()?;
             headers.set("authorization", &format!("Bearer {}", self.token))?;
-            headers.set("wordraft-client-key", &self.key)?;
-            if let Some(name) = name {
-                headers.set("wordraft-client", &String::from(encode_uri_component(name)))?;
+            if let Some(key) = key {
+                headers.set("wordraft-client-key", key)?;
+            }
+            if !self.name.is_empty() {
+                headers.set("wordraft-client", &String::from(encode_uri_component(&self.name)))?;
             }
             request.set_headers(&headers);
             let url = format!("{ROOMS_PATH}/{}/rounds/{}/texts{below}", self.token.room, self.token.round);
@@ -103,15 +169,25 @@ impl Pupil {
         Ok(text.as_string().unwrap_or_default())
     }
 
+    async fn send_for_view(&self, query: &str, request: RequestInit) -> Result<HandInView, String> {
+        let key = self.key();
+        let view = parsed(&self.send(query, request, Some(&key)).await?)?;
+        self.keep_receipt(&key, &view);
+        Ok(view)
+    }
+
     /// It also tells the teacher who is still writing.
     pub async fn view(&self) -> Result<HandInView, String> {
-        let typed = self.draft().map(|draft| draft.name).filter(|name| !name.is_empty());
-        let name = typed.or_else(person::name);
-        parsed(&self.send("", RequestInit::new(), name.as_deref()).await?)
+        self.send_for_view("", RequestInit::new()).await
+    }
+
+    /// The round as anyone with its link sees it. The teacher sees no writer for this request.
+    pub async fn public_view(&self) -> Result<HandInView, String> {
+        parsed(&self.send("", RequestInit::new(), None).await?)
     }
 
     pub async fn read(&self, text: DocumentId) -> Result<String, String> {
-        Ok(readable(&self.send(&format!("/{text}"), RequestInit::new(), None).await?))
+        Ok(readable(&self.send(&format!("/{text}"), RequestInit::new(), Some(&self.key())).await?))
     }
 
     /// Hands in a `file` with its name, or else the draft's text.
@@ -132,7 +208,7 @@ impl Pupil {
             }
         };
         let query = format!("?{}", parameters(&[("name", file_name), ("title", draft.title.trim())]));
-        parsed(&self.send(&query, request, Some(&draft.name)).await?)
+        self.send_for_view(&query, request).await
     }
 }
 

@@ -223,7 +223,7 @@ fn Round(RoundProps { model, origin, round, revision, work, on_back }: &RoundPro
                     { change("close-round", if round.state == RoundState::Open { "Close the round" } else { "Hide the texts" }, RoundState::Closed) }
                     { change("reveal-round", "Reveal the texts", RoundState::Revealed) }
                     <button id="explore-round" disabled={people.is_empty()} onclick={explore}>{ "Explore its words" }</button>
-                    <button class="link" onclick={on_back}>{ "All rounds" }</button>
+                    <button id="all-rounds" class="link" onclick={on_back}>{ "All rounds" }</button>
                 </div>
             </div>
             <ul class="choices" translate="no">
