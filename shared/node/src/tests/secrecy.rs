@@ -108,5 +108,5 @@ fn a_contributor_cannot_have_private_texts_counted() {
 
     let own = temporary(&mut cluster, guest, "zqown");
     let job = submit(&mut cluster, guest, &[own.id], Mode::Unicode);
-    assert_eq!(result(&mut cluster, guest, job).summary.totals.words, 100);
+    assert_eq!(result(&mut cluster, guest, job).summary.totals.total, 100);
 }
