@@ -7,6 +7,7 @@
 //!
 //! The answers to questions are in the crate `questions`. The cluster's status is in the server, since it shows the node's own types.
 
+mod answers;
 pub mod client;
 mod documents;
 mod error;
@@ -21,6 +22,7 @@ mod safety;
 mod tables;
 mod trash;
 
+pub use answers::{SAVED_FIGURES, SAVED_SUMMARIES, SharedAnswer, is_saved_answer};
 pub use base::WORD_LIST_PREFIX;
 pub use documents::*;
 pub use error::*;

@@ -273,7 +273,7 @@ impl Catalogue {
             }
             Step::Erase(text) => self.erase(text, texts),
             Step::KeepTrashFor { days } => self.settings.trash_days = days,
-            Step::Round(round) => self.rounds.insert(round.number, round),
+            Step::Round(round) => self.save_round(round, texts),
             Step::Follow(folder) => self.settings.folder = Some(folder),
             Step::PartRead { text, part, reading } => self.read_part(text, part, reading),
             Step::FileRead(reading) => {

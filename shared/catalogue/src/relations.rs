@@ -54,6 +54,8 @@ pub struct HandedIn {
     pub round: u32,
     /// Tells pupils of one name apart. The pupil who handed in first has the lower number.
     pub pupil: u64,
+    /// Until its round is revealed, only managers see the text.
+    pub is_revealed: bool,
 }
 
 impl Catalogue {
@@ -68,7 +70,8 @@ impl Catalogue {
         if let Some(entry) = self.entries.get(&text) {
             identity.replaced_by = self.current_version(text).filter(|current| *current != text);
             if let Place::HandIn { round, .. } = self.sources[&entry.source].place {
-                identity.hand_in = Some(HandedIn { round, pupil: entry.source.0 });
+                let is_revealed = !self.is_unrevealed(text);
+                identity.hand_in = Some(HandedIn { round, pupil: entry.source.0, is_revealed });
             }
             identity.is_in_project = self.place_of(text).path().is_some();
             if entry.table.is_some() {

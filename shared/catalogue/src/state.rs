@@ -195,6 +195,17 @@ impl Catalogue {
         matches!(next, Some((Place::Project { path, part }, _)) if path == file && part.starts_with(prefix))
     }
 
+    /// The identities of its hand-ins say whether a round is revealed.
+    pub(crate) fn save_round(&mut self, round: Round, texts: &mut dyn TextsMut) {
+        let number = round.number;
+        self.rounds.insert(number, round);
+        for source in self.sources_in_round(number) {
+            for text in &self.sources[&source].versions {
+                texts.touch(*text);
+            }
+        }
+    }
+
     pub(crate) fn sources_in_round(&self, number: u32) -> Vec<SourceId> {
         let first = Place::HandIn { round: number, pupil: Pupil::FIRST };
         self.places_from(first, |place| matches!(place, Place::HandIn { round, .. } if *round == number))

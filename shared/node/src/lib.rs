@@ -33,6 +33,7 @@ pub mod recording;
 mod requests;
 pub mod safety;
 mod settle;
+pub mod sight;
 pub mod state_machine;
 mod steps;
 #[cfg(test)]

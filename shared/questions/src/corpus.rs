@@ -111,6 +111,11 @@ pub trait Corpus: Sync {
         None
     }
 
+    /// See [`Rows::key`]. It is also known where tables are taken as texts.
+    fn key(&self) -> Option<JobId> {
+        self.rows()?.key
+    }
+
     /// Whether the holders of their groups are faster than this machine.
     fn surveys_rows(&self) -> bool {
         false

@@ -13,7 +13,7 @@ mod task;
 #[cfg(test)]
 mod tests;
 
-pub use list::{RowList, Slot, SourceTable, Standing};
+pub use list::{RowList, Shown, Slot, SourceTable, Standing};
 pub use running::GroupReader;
 pub(crate) use running::{RowProbe, count, count_by_class, read_each, read_some, run};
 pub(crate) use task::{ClassKeyword, Task};
@@ -35,7 +35,7 @@ pub struct Rows {
     pub list: Arc<RowList>,
     /// What a cursor names in place of a job, since the word list of rows needs none.
     pub key: Option<JobId>,
-    /// In an answer about more texts than this, tables stand for their rows.
+    /// In an answer about more texts than this, tables stand for their rows. With 0, no figure depends on where a row ends.
     pub listed_max: usize,
     /// By index: a slot, or the number of another text plus that of all slots.
     items: Vec<u32>,
@@ -87,6 +87,11 @@ impl Rows {
     /// Whether no row is selected.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
+    }
+
+    /// Whether every question takes a table as one text. Even the dispersion of a rare word would give away the length of its row.
+    pub(crate) fn are_hidden(&self) -> bool {
+        self.listed_max == 0
     }
 
     pub(crate) fn other_texts(&self) -> usize {

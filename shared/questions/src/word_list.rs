@@ -141,7 +141,7 @@ impl Question for WordList {
         }
         let Some(count) = corpus.finished_count()? else {
             let (table, kept) = Kept::count(corpus)?;
-            let mut page = self.select(&Paced::new(&table, corpus.budget()), None, options)?;
+            let mut page = self.select(&Paced::new(&table, corpus.budget()), corpus.key(), options)?;
             match kept {
                 Some(kept) => kept.add_to(&mut page.spread)?,
                 None => page.spread.add_only_text(page.total),

@@ -1,7 +1,7 @@
 //! What a page needs to show tables without holding their rows: a summary of their fields, and a few rows at a time.
 
 use crate::chosen::{Chosen, Stored};
-use crate::views::described;
+use crate::views::{Extent, described};
 use crate::{Catalogue, ServiceResult, request_error};
 use api::{DocumentList, DocumentView, FieldSummary, TableShare, TableSummary, ValueCount};
 use base::ids::DocumentId;
@@ -112,7 +112,11 @@ impl Catalogue {
     /// The ids of the whole tables, and of the other rows.
     fn countable_rows(&self, chosen: &Chosen) -> ServiceResult<Vec<DocumentId>> {
         let mut rest = Chosen { rows: chosen.rows.clone(), ..Chosen::default() };
-        let whole = rest.take_whole_tables(&self.tables, Stored::Once);
+        let whole = if self.hides_rows() {
+            rest.take_tables(&self.tables)
+        } else {
+            rest.take_whole_tables(&self.tables, Stored::Once)
+        };
         if chosen.texts.len() + whole.len() + rest.len() > limits::JOB_DOCUMENTS_MAX {
             let message = format!(
                 "a count names at most {} texts or rows",
@@ -130,6 +134,11 @@ impl Catalogue {
         if page.limit > PAGE_ROWS_MAX {
             let message = format!("a page has at most {} rows", thousands(PAGE_ROWS_MAX as u64));
             return Err(request_error(ErrorCode::BadRequest, message, "use a lower limit"));
+        }
+
+        if self.hides_rows() {
+            let extent = Extent { tables: true, offset: Some(page.offset), limit: Some(page.limit) };
+            return self.list(page.which, Stored::Once, extent);
         }
 
         let mut chosen = self.choose(page.which, Stored::Once)?;

@@ -1,6 +1,7 @@
 //! All texts of a room, and those that a question is about.
 
 use crate::chosen::{AllFields, Checkpoint, Chosen, Stored, choose_within, refusal};
+use crate::seen::Seen;
 use crate::sides::is_count_of;
 use crate::tables::Tables;
 use crate::{ServiceResult, request_error, result_of};
@@ -12,10 +13,10 @@ use node::authorship;
 use node::identities::Identities;
 use node::state_machine::{BlockRef, Document, Job, JobKind, Origin};
 use questions::Readings;
-use questions::fields::is_same_field;
+use questions::row_groups::Slot;
 use search::collation::name_key;
 use std::collections::BTreeSet;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use texts::{Kind, MARKS_TRANSCRIPTS_SINCE};
 use words::Mode;
 
@@ -31,8 +32,7 @@ pub struct Catalogue {
     pub tables: Arc<Tables>,
     /// The texts that were read as transcripts.
     pub transcripts: BTreeSet<DocumentId>,
-    /// `None` if they see the same.
-    pub(crate) for_viewers: OnceLock<Option<Arc<Catalogue>>>,
+    pub(crate) seen: Seen,
 }
 
 impl Catalogue {
@@ -42,15 +42,19 @@ impl Catalogue {
 
     /// The size of all its texts, tables and word lists, whether they count or not.
     pub fn bytes(&self) -> u64 {
-        let tables = self.tables.stored.iter().map(|table| &table.text).chain(&self.tables.unreadable);
-        self.texts.iter().chain(tables).map(|text| text.bytes).sum()
+        self.texts.iter().chain(self.tables.texts()).map(|text| text.bytes).sum()
     }
 
     /// A text, a row or a table. See [`Tables::document`].
     pub fn any_text(&self, id: DocumentId) -> Option<Document> {
         let tables = &self.tables;
         let known = self.text(id).or_else(|| Some(&tables.stored[tables.position(id)?].text));
-        known.cloned().or_else(|| Some(tables.document(tables.rows.find(id)?)))
+        known.cloned().or_else(|| Some(tables.document(self.row(id)?)))
+    }
+
+    /// The row with this id, if a client may name it.
+    pub(crate) fn row(&self, id: DocumentId) -> Option<Slot> {
+        self.tables.rows.find(id).filter(|_| !self.hides_rows())
     }
 
     /// Which of these texts are transcripts. Earlier readers did not say.
@@ -71,45 +75,6 @@ impl Catalogue {
             }
         }
         readings
-    }
-
-    /// What a view-only link may see: no cell that is also stored as a text.
-    pub fn for_viewers(self: Arc<Self>) -> Arc<Catalogue> {
-        let hidden = self.for_viewers.get_or_init(|| self.without_text_columns().map(Arc::new)).clone();
-        hidden.unwrap_or(self)
-    }
-
-    /// `None` if there is nothing to hide.
-    fn without_text_columns(&self) -> Option<Catalogue> {
-        let origins = self.identities.0.values().filter_map(|identity| identity.table.as_ref());
-        let mut headers: BTreeSet<&str> =
-            origins.filter_map(|origin| origin.label.column.as_deref()).collect();
-        headers.extend(
-            self.tables.rows.tables().iter().flat_map(|table| &table.text_columns).map(String::as_str),
-        );
-        let is_text = |name: &str| headers.iter().any(|header| is_same_field(header, name));
-
-        let is_row = |id: &DocumentId| self.identities.table(*id).is_some();
-        let single_rows = self.fields.iter().filter(|(id, _)| is_row(id));
-        let mut names =
-            single_rows.flat_map(|(_, fields)| fields.keys()).chain(self.tables.rows.field_names());
-        if !names.any(|name| is_text(name)) {
-            return None;
-        }
-
-        let mut fields = AllFields::clone(&self.fields);
-        for (_, own) in fields.iter_mut().filter(|(id, _)| is_row(id)) {
-            own.retain(|name, _| !is_text(name));
-        }
-        Some(Catalogue {
-            version: self.version,
-            texts: self.texts.clone(),
-            fields: Arc::new(fields),
-            identities: self.identities.clone(),
-            tables: Arc::new(self.tables.without_text_columns(&is_text)),
-            transcripts: self.transcripts.clone(),
-            for_viewers: OnceLock::from(None),
-        })
     }
 
     pub fn choose(&self, which: &str, stored: Stored) -> ServiceResult<Chosen> {
@@ -139,6 +104,7 @@ impl Catalogue {
             rows,
             unreadable,
             warnings,
+            listed_max: if self.hides_rows() { 0 } else { limits::DOCUMENTS_MAX },
             ..Selected::of(Vec::new(), mode)
         }
     }

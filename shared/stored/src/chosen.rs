@@ -65,6 +65,14 @@ impl Chosen {
         (0..).zip(&self.rows).filter(|(_, is_chosen)| **is_chosen).map(|(slot, _)| slot)
     }
 
+    /// Unselects all rows, and returns the numbers of their tables.
+    pub(crate) fn take_tables(&mut self, tables: &Tables) -> Vec<usize> {
+        let is_chosen = |table: &usize| self.rows[tables.rows.slots_of_table(*table)].contains(&true);
+        let chosen = (0..tables.stored.len()).filter(is_chosen).collect();
+        self.rows.fill(false);
+        chosen
+    }
+
     /// Unselects the tables for which their own ids can stand, and returns their numbers.
     pub fn take_whole_tables(&mut self, tables: &Tables, stored: Stored) -> Vec<usize> {
         let mut whole = Vec::new();
@@ -333,7 +341,7 @@ impl Choice {
         checkpoint: Checkpoint<'_>,
     ) -> ServiceResult<Choice> {
         let Catalogue { texts: all, tables, .. } = catalogue;
-        let rows = named_rows(tables, which);
+        let rows = if catalogue.hides_rows() { Vec::new() } else { named_rows(tables, which) };
         let names = Names::of(all.iter().chain(&rows));
         let table_names = Names::of(tables.stored.iter().map(|table| &table.text).chain(&tables.unreadable));
         let is_text = |name: &str| {
@@ -368,8 +376,10 @@ impl Choice {
             let mut rows = all_rows(tables);
             if term.is_all() {
                 choice.tables.extend(tables.stored.iter().map(|table| table.text.id));
-                named =
-                    all.iter().filter(|text| stored != Stored::Once || text.word_list().is_none()).collect();
+                named = all.iter().collect();
+                if stored == Stored::Once {
+                    drop_temporary(&mut named, &mut rows, tables);
+                }
             } else {
                 let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
 
@@ -409,7 +419,7 @@ impl Choice {
         let tables = &catalogue.tables;
         if catalogue.text(id).is_some() {
             self.texts.insert(id);
-        } else if let Some(slot) = tables.rows.find(id) {
+        } else if let Some(slot) = catalogue.row(id) {
             self.rows[slot as usize] = true;
         } else if let Some(table) = tables.position(id) {
             self.tables.insert(id);
@@ -489,15 +499,21 @@ fn matching<'a>(
 /// Drops word lists, and texts and rows that were uploaded only for a count or search, unless there are no others.
 fn keep_permanent(texts: &mut Vec<&Document>, rows: &mut [bool], tables: &Tables) {
     texts.retain(|text| text.word_list().is_none());
-    let is_kept = |text: &&Document| text.expires_at.is_none();
-    let (kept, temporary): (Vec<usize>, Vec<usize>) =
-        (0..tables.stored.len()).partition(|table| is_kept(&&tables.stored[*table].text));
-
-    if texts.iter().any(is_kept)
-        || kept.into_iter().any(|table| rows[tables.rows.slots_of_table(table)].contains(&true))
+    let mut kept = (0..tables.stored.len()).filter(|table| tables.stored[*table].text.expires_at.is_none());
+    if texts.iter().any(|text| text.expires_at.is_none())
+        || kept.any(|table| rows[tables.rows.slots_of_table(table)].contains(&true))
     {
-        texts.retain(is_kept);
-        temporary.into_iter().for_each(|table| rows[tables.rows.slots_of_table(table)].fill(false));
+        drop_temporary(texts, rows, tables);
+    }
+}
+
+/// Drops word lists, and texts and rows that were uploaded only for a count or search.
+fn drop_temporary(texts: &mut Vec<&Document>, rows: &mut [bool], tables: &Tables) {
+    texts.retain(|text| text.word_list().is_none() && text.expires_at.is_none());
+    for (number, table) in tables.stored.iter().enumerate() {
+        if table.text.expires_at.is_some() {
+            rows[tables.rows.slots_of_table(number)].fill(false);
+        }
     }
 }
 
@@ -578,7 +594,7 @@ mod tests {
             "the same text twice is one, which stays longest"
         );
         assert_eq!(chosen("novel"), Ok(vec![1]));
-        assert_eq!(chosen("*"), Ok(vec![4, 5, 1, 3]));
+        assert_eq!(chosen("*"), Ok(vec![5, 1, 3]), "a file that was only counted is no stored text");
         assert_eq!(chosen("essay"), Ok(vec![4, 5]), "two that differ");
         assert_eq!(chosen("one, two"), Ok(vec![3]));
         assert_eq!(chosen("{5}, novel"), Ok(vec![5, 1]));

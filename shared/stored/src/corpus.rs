@@ -2,6 +2,7 @@
 
 use crate::chosen::no_field;
 use crate::cluster::joined;
+use crate::seen::{is_pool, separator};
 use crate::tables::Tables;
 use crate::{Selected, ServiceResult};
 use base::ids::{Hash, JobId};
@@ -205,14 +206,19 @@ where
         end: impl Fn(S) -> std::result::Result<T, questions::Error> + Sync,
     ) -> Result<Vec<(Text, T)>> {
         let pieces = self.pieces(scan.start);
-        let blocks = self.source.read(pieces.iter().filter_map(|piece| piece.block).collect());
+        let stored = pieces.iter().filter_map(|piece| piece.block).filter(|block| *block != separator());
+        let blocks = self.source.read(stored.collect());
         let reading = Mutex::new((pieces.into_iter(), blocks, None));
         let next = || -> Result<_> {
             let (pieces, blocks, current) = &mut *reading.lock();
             while !scan.stop.load(Relaxed)
                 && let Some(Piece { text, offset, block, is_last }) = pieces.next()
             {
-                let block = block.and_then(|_| blocks.next()).transpose()?.unwrap_or_default();
+                let block = if block == Some(separator()) {
+                    Bytes::from_static(rows::ROW_END)
+                } else {
+                    block.and_then(|_| blocks.next()).transpose()?.unwrap_or_default()
+                };
                 let (state, segmenter) = current.get_or_insert_with(|| {
                     (Arc::new(begin(Some(text))), Segmenter::from_position(&scan.query, scan.span, offset))
                 });
@@ -253,6 +259,9 @@ where
     fn survey(&self, order: &Order, take: Take<'_>) -> Result<bool> {
         if order.reads_rows {
             return self.source.survey_rows(&self.selected.tables, order, take);
+        }
+        if self.selected.documents.iter().any(is_pool) {
+            return Ok(false);
         }
         self.source.survey(&self.selected.documents, order, take)
     }

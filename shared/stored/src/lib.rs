@@ -13,6 +13,7 @@ mod migrate;
 pub mod names;
 mod results;
 pub mod samples;
+mod seen;
 pub mod sides;
 pub mod survey;
 pub mod tables;

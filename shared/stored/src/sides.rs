@@ -126,7 +126,7 @@ fn others(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, a: &Side) -> Servic
     let mut others = choose_within(catalogue, "", Stored::Once, checkpoint)?;
     others.texts.retain(|document| !named.contains(&document.id));
     others.rows.iter_mut().zip(rows).for_each(|(is_other, is_named)| *is_other &= !is_named);
-    let name = match others.len() {
+    let name = match size(catalogue, &others) {
         0 => return Err(refusal("there are no other texts", "add one to compare with")),
         1 => first_name(catalogue, &others).unwrap_or_default(),
         several => format!("{several} other texts"),
@@ -145,9 +145,21 @@ fn rows_of_job(catalogue: &Catalogue, job: &Job) -> Vec<bool> {
     rows
 }
 
+/// The number of chosen texts, as the client knows them.
+fn size(catalogue: &Catalogue, chosen: &Chosen) -> usize {
+    if !catalogue.hides_rows() {
+        return chosen.len();
+    }
+    let mut rows = Chosen { rows: chosen.rows.clone(), ..Chosen::default() };
+    chosen.texts.len() + rows.take_tables(&catalogue.tables).len()
+}
+
 fn first_name(catalogue: &Catalogue, chosen: &Chosen) -> Option<String> {
     let first = catalogue.tables.in_order(&chosen.rows, &chosen.texts).and_then(|rows| rows.items().next());
     match first.unwrap_or(Item::Text(0)) {
+        Item::Row(slot) if catalogue.hides_rows() => {
+            Some(catalogue.tables.stored[catalogue.tables.rows.table_of(slot)].text.name.clone())
+        }
         Item::Row(slot) => Some(catalogue.tables.rows.name(slot)),
         Item::Text(text) => Some(chosen.texts.get(text)?.name.clone()),
     }
@@ -195,7 +207,11 @@ fn side(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, jobs: &[Job], named: 
     }
     let texts = choose_within(catalogue, named, Stored::Once, checkpoint)?;
     let first = first_name(catalogue, &texts).ok_or_else(|| refusal("there are no texts", "add some"))?;
-    let name = if has_condition(named) { named.trim().to_owned() } else { and_more(&first, texts.len()) };
+    let name = if has_condition(named) {
+        named.trim().to_owned()
+    } else {
+        and_more(&first, size(catalogue, &texts))
+    };
     Ok(Side { name, warnings: texts.warnings.clone(), counted: counted(catalogue, texts)? })
 }
 

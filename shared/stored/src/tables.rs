@@ -26,7 +26,7 @@ use bytes::Bytes;
 use catalogue::migrate::Comparison;
 use node::api::{ErrorCode, ListedTable, RequestError};
 use node::state_machine::{BlockRef, Body, Document};
-use questions::row_groups::{RowList, Rows, Slot, Standing};
+use questions::row_groups::{RowList, Rows, Shown, Slot, Standing};
 use rows::labels::Label;
 use rows::{Malformed, Retired, Texts};
 use std::sync::Arc;
@@ -98,7 +98,7 @@ impl Tables {
 
     /// The ids of all tables outside the trash.
     fn ids(&self) -> Vec<DocumentId> {
-        self.stored.iter().map(|stored| &stored.text).chain(&self.unreadable).map(|text| text.id).collect()
+        self.texts().map(|text| text.id).collect()
     }
 
     /// A change must not take a table that cannot be read for one that does not exist.
@@ -112,12 +112,45 @@ impl Tables {
         ))
     }
 
-    /// See [`RowList::without_text_columns`].
-    pub(crate) fn without_text_columns(&self, is_text: &dyn Fn(&str) -> bool) -> Tables {
+    /// The texts that stand for all tables outside the trash.
+    pub(crate) fn texts(&self) -> impl Iterator<Item = &Document> {
+        self.stored.iter().map(|stored| &stored.text).chain(&self.unreadable)
+    }
+
+    /// Whether the rows of a table may have changed since `before`.
+    pub(crate) fn differs(&self, before: &Tables, table: DocumentId) -> bool {
+        let [now, then] = [self, before].map(|tables| Some(&tables.stored[tables.position(table)?].listed));
+        now != then
+    }
+
+    /// The tables that are seen, with the earlier rows only of those that `have_versions`. `None` if that hides nothing.
+    pub(crate) fn without_hidden(
+        &self,
+        is_seen: &dyn Fn(&Document) -> bool,
+        have_versions: &dyn Fn(&Document) -> bool,
+    ) -> Option<Tables> {
+        let hides_rows = |(number, table): (usize, &StoredTable)| {
+            !have_versions(&table.text)
+                && self.rows.standings()[self.rows.slots_of_table(number)].contains(&Standing::EarlierVersion)
+        };
+        if self.texts().all(is_seen) && !self.stored.iter().enumerate().any(hides_rows) {
+            return None;
+        }
+
+        let shown = |table: &Document| if have_versions(table) { Shown::All } else { Shown::CurrentRows };
+        Some(self.restricted(&|table| is_seen(table).then(|| shown(table))))
+    }
+
+    /// The same tables without the names and fields of their rows.
+    pub(crate) fn without_fields(&self) -> Tables {
+        self.restricted(&|_| Some(Shown::Texts))
+    }
+
+    fn restricted(&self, shows: &dyn Fn(&Document) -> Option<Shown>) -> Tables {
         Tables {
-            stored: self.stored.clone(),
-            rows: Arc::new(self.rows.without_text_columns(is_text)),
-            unreadable: self.unreadable.clone(),
+            stored: self.stored.iter().filter(|table| shows(&table.text).is_some()).cloned().collect(),
+            rows: Arc::new(self.rows.restricted(&|table| shows(&self.stored[table].text))),
+            unreadable: self.unreadable.iter().filter(|table| shows(table).is_some()).cloned().collect(),
             ..Tables::default()
         }
     }

@@ -80,7 +80,7 @@ impl Catalogue {
 
     /// The row or the table with this id.
     pub fn view_in_tables(&self, id: DocumentId) -> Option<DocumentView> {
-        let row = self.tables.rows.find(id).map(|slot| self.row_view(slot));
+        let row = self.row(id).map(|slot| self.row_view(slot));
         row.or_else(|| Some(self.table_view(self.tables.position(id)?)))
     }
 
@@ -99,7 +99,9 @@ impl Catalogue {
 
         let mut tables: Vec<DocumentView> =
             chosen.unreadable.iter().map(|text| DocumentView { rows: Some(0), ..document(text) }).collect();
-        if extent.tables || !is_paged && chosen.len() > limits::DOCUMENTS_MAX {
+        if self.hides_rows() {
+            tables.extend(chosen.take_tables(&self.tables).into_iter().map(|table| self.table_view(table)));
+        } else if extent.tables || !is_paged && chosen.len() > limits::DOCUMENTS_MAX {
             tables.extend(
                 chosen
                     .take_whole_tables(&self.tables, stored)

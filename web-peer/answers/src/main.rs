@@ -60,11 +60,12 @@ fn main() {
     let awaited = Awaited::default();
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
         match from_value(&event.data()).expect("the page and its worker are of one version") {
-            (ToAnswers::Attach, attachment) => {
+            (ToAnswers::Attach(permission), attachment) => {
                 if let (Attachment::Port(port), Some((requests, steps))) = (attachment, queues.take()) {
                     let node = NodeLink::new(port);
                     let cache = Rc::new(ColumnCache::default());
-                    spawn_local(serve(Room::new(node.clone(), cache.clone()), requests, awaited.clone()));
+                    let room = Room::new(node.clone(), permission, cache.clone());
+                    spawn_local(serve(room, requests, awaited.clone()));
                     spawn_local(tidying::run(node.clone(), cache));
                     spawn_local(importing::serve(node, steps, |done| {
                         tell_page(&FromAnswers::Imported(done))

@@ -8,7 +8,9 @@ use base::ids::{DocumentId, JobId};
 use bytes::Bytes;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request};
+use node::sight::Sight;
 use node::state_machine::{BlockRef, Job, JobKind, JobOptions, JobState};
+use node::wire::invitation::Permission;
 use questions::Budget;
 use questions::report::counted;
 use std::rc::Rc;
@@ -27,7 +29,10 @@ const COUNT_POLL_MS: u32 = 30;
 
 pub struct Room {
     pub node: NodeLink,
+    /// The node has the whole room, but this is only what the page's link sees of it.
     pub catalogue: Arc<Catalogue>,
+    permission: Permission,
+    sight: Sight,
     columns: Rc<ColumnCache>,
     has_leader: bool,
     /// The word list that was read last.
@@ -45,10 +50,12 @@ struct OwnCount {
 }
 
 impl Room {
-    pub fn new(node: NodeLink, columns: Rc<ColumnCache>) -> Room {
+    pub fn new(node: NodeLink, permission: Permission, columns: Rc<ColumnCache>) -> Room {
         Room {
             node,
             catalogue: Arc::default(),
+            permission,
+            sight: Sight::of(permission, None),
             columns,
             has_leader: false,
             table: None,
@@ -70,20 +77,21 @@ impl Room {
             return Ok(());
         }
 
-        let catalogue = Catalogue::read(&self.node, &self.columns).await?;
+        self.sight = Sight::of(self.permission, Some(view.node));
+        let catalogue = Arc::new(Catalogue::read(&self.node, &self.columns).await?).seen_with(self.sight);
         let of_texts = catalogue.texts.iter().flat_map(|text| &text.blocks);
         let of_tables = catalogue.tables.stored.iter().flat_map(|table| &table.listed.blocks);
         blocks::retain(&of_texts.chain(of_tables).map(|block| block.hash).collect());
         self.table = None;
         self.own_count = None;
         self.summary = None;
-        self.catalogue = Arc::new(catalogue);
+        self.catalogue = catalogue;
         Ok(())
     }
 
     pub async fn jobs(&mut self) -> ServiceResult<Vec<Job>> {
         let Reply::Jobs(jobs) = self.node.ask(Request::ListJobs).await? else { return Err(unexpected()) };
-        Ok(jobs)
+        Ok(jobs.into_iter().filter_map(|job| self.catalogue.job(job, self.sight)).collect())
     }
 
     /// The warning that every answer needs, if any.

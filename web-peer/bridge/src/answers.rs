@@ -2,12 +2,13 @@
 
 use crate::import::{Done, Step};
 use node::api::RequestError;
+use node::wire::invitation::Permission;
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]
 pub enum ToAnswers {
-    /// The first message. A port to the node comes with it.
-    Attach,
+    /// The first message, with the permission of the page's link. A port to the node comes with it.
+    Attach(Permission),
     /// A path below the room's address.
     Get { id: u32, path: String },
     /// The page no longer waits for the answer.

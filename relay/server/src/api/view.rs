@@ -14,7 +14,7 @@ use stored::Catalogue;
 use stored::tables::Imported;
 use words::Totals;
 
-pub use stored::views::{described, document};
+pub use stored::views::document;
 
 pub fn missing_chunks(text: &IncompleteView) -> MissingChunks {
     MissingChunks { missing: text.missing, lost: text.lost, members: text.members.clone() }

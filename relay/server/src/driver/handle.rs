@@ -9,6 +9,7 @@ use base::ids::{NodeId, RoomName};
 use base::limits;
 use base::time::{Time, TimeoutScale};
 use node::api::{ErrorCode, Event, Reply, Request, RequestError};
+use node::sight::Sight;
 use node::state_machine::Author;
 use node::storage::StorageError;
 #[cfg(test)]
@@ -56,6 +57,8 @@ pub struct NodeHandle {
     pub(super) end: watch::Receiver<Option<NodeEnd>>,
     /// The client to which changes are attributed. `None`: the node itself.
     pub(super) client: Option<Author>,
+    /// The calls of [`crate::service`] return only the texts, jobs and keys that this client sees.
+    pub(super) sight: Sight,
     /// Keeps the node's room awake.
     pub(super) _lease: Option<Arc<dyn Any + Send + Sync>>,
 }
@@ -116,6 +119,15 @@ impl NodeHandle {
     /// A handle whose changes are attributed to `client`, or else to the node itself.
     pub fn for_client(self, client: Option<Author>) -> NodeHandle {
         NodeHandle { client, ..self }
+    }
+
+    /// A handle for which only so much of the room exists.
+    pub(crate) fn with_sight(self, sight: Sight) -> NodeHandle {
+        NodeHandle { sight, ..self }
+    }
+
+    pub(crate) fn sight(&self) -> Sight {
+        self.sight
     }
 
     pub(crate) fn holding(self, lease: Arc<dyn Any + Send + Sync>) -> NodeHandle {
@@ -300,6 +312,7 @@ impl NodeHandle {
             disk: Arc::default(),
             end,
             client: None,
+            sight: Sight::Manager,
             _lease: None,
         }
     }

@@ -11,6 +11,7 @@ use base::ids::{ClusterId, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
 use node::api::{Event, Reply, Request, RequestError};
+use node::sight::Sight;
 use node::storage::StorageError;
 use node::wire::session::{Frame, Profile, RelayFrame};
 use node::{Deadline, Input, Node, Outgoing, PersistOp, PersistSequence, Ready, RelayNotice, RequestId};
@@ -141,6 +142,7 @@ impl Runner {
             disk: storage.meter.clone(),
             end,
             client: None,
+            sight: Sight::Manager,
             _lease: None,
         };
         let runner = Runner {

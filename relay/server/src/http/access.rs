@@ -13,7 +13,8 @@ use axum::http::{Extensions, HeaderMap, HeaderName, HeaderValue, Method, StatusC
 use base::ids::{NodeId, RoomName};
 use base::time::Time;
 use catalogue::Rights;
-use node::state_machine::{Author, Job, JobState};
+use node::sight::Sight;
+use node::state_machine::{Author, Job};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::{Credential, Denial, Permission};
 use node::wire::minute::Minute;
@@ -24,7 +25,7 @@ use std::fmt::Display;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::ops::Deref;
 use std::str::FromStr;
-use words::{Mode, Summary};
+use words::Mode;
 
 /// Names the cluster of a room whose members are all offline, so that a starting node can look for its data.
 pub const CLUSTER_HEADER: HeaderName = HeaderName::from_static("wordraft-cluster");
@@ -51,6 +52,7 @@ impl Deref for Scope {
 
 /// An authorised request, with the node that serves it.
 pub struct Access {
+    /// It has only the texts, jobs and keys that this link sees.
     pub node: NodeHandle,
     pub room: RoomName,
     /// `/api/v1/rooms/ROOM`
@@ -77,8 +79,9 @@ impl FromRequestParts<Shared> for Access {
             redirect::to_leader(&node, parts).await?;
         }
         let client = Client::read(&parts.headers, node.id())?;
+        let sight = Sight::of(permission, client.as_ref().and_then(Client::proven_id));
         Ok(Access {
-            node: node.for_client(client.as_ref().map(|client| client.author.clone())),
+            node: node.for_client(client.as_ref().map(|client| client.author.clone())).with_sight(sight),
             base: format!("/api/v1/rooms/{room}"),
             is_kept_room: room != state.room && is_kept(state, &room),
             is_operator: Operator::check(state, &parts.headers).is_ok(),
@@ -100,7 +103,7 @@ pub fn source(extensions: &Extensions) -> IpAddr {
 
 impl Access {
     fn proven_id(&self) -> Option<NodeId> {
-        self.client.as_ref().filter(|client| client.is_proven).map(|client| client.author.id)
+        self.client.as_ref().and_then(Client::proven_id)
     }
 
     /// Managers need no permit.
@@ -115,18 +118,8 @@ impl Access {
     /// Whether its questions may start the counts that they need. In a kept room, a link to a result has to outlast the next text.
     pub async fn may_count(&self, mode: Mode) -> bool {
         let is_allowed = self.may_read() || self.is_kept_room && matches!(mode, Mode::Words | Mode::Unicode);
-        self.permission >= Permission::Contribute || is_allowed && self.limit_implicit_counts().await.is_ok()
-    }
-
-    /// Counts that questions have started can be made again, so the oldest make way before they could push out the members' jobs.
-    async fn limit_implicit_counts(&self) -> ApiResult<()> {
-        let mut jobs = self.node.jobs().await?;
-        jobs.retain(|job| job.is_common() && job.state != JobState::Running && !job.shows_passages());
-        jobs.sort_by_key(|job| std::cmp::Reverse(job.submitted_at));
-        for job in jobs.iter().skip(base::limits::JOBS_MAX / 4) {
-            let _forgotten_by_another = self.node.forget_job(job.id).await;
-        }
-        Ok(())
+        self.permission >= Permission::Contribute
+            || is_allowed && self.node.limit_implicit_counts().await.is_ok()
     }
 
     /// Whether the client may see passages.
@@ -162,24 +155,11 @@ impl Access {
         self.check_passages(job.shows_passages())
     }
 
-    pub fn shown(&self, job: Job) -> Job {
-        if self.may_read() { job } else { without_passages(job) }
+    /// A handle that sees all, for storing a file and reporting on that file alone. Without a key, a contributor owns nothing, and would
+    /// not see its own temporary text.
+    pub fn uploader(&self) -> NodeHandle {
+        self.node.clone().with_sight(Sight::Manager)
     }
-}
-
-/// Strips a result down to its totals if it would reveal passages.
-pub fn without_passages(mut job: Job) -> Job {
-    let shows_passages = job.shows_passages();
-    if let JobState::Done(result) = &mut job.state
-        && shows_passages
-    {
-        // Even the initial letters of 2-, 3- and 4-grams would reveal how a text ends.
-        let totals = std::mem::take(&mut result.summary).totals;
-        result.summary = Summary { totals, ..Summary::default() };
-        result.table.clear();
-        result.ranges.clear();
-    }
-    job
 }
 
 /// An authorised request that needs no node.

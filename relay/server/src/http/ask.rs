@@ -122,7 +122,7 @@ impl<Q: Question> Asking<Q> {
 
     fn select(&self, cluster: &Blocking) -> ApiResult<Selected> {
         let Ask { common, cursor, .. } = &self.ask;
-        let select = |which: &str, mode| cluster.select(which, mode, self.access.may_read());
+        let select = |which: &str, mode| cluster.select(which, mode);
         let Some(job) = cursor.as_deref().map_or(Ok(None), Q::job)? else {
             return Ok(select(self.which(), common.mode)?);
         };
@@ -206,7 +206,7 @@ impl<Q: Question> Asking<Q> {
             self.fingerprint = Some(texts.label());
         }
         if self.tables {
-            texts.listed_max = limits::SHOWN_ROWS_MAX;
+            texts.listed_max = texts.listed_max.min(limits::SHOWN_ROWS_MAX);
         }
 
         if Q::NEEDS_COUNT && !texts.documents.is_empty() && !texts.has_rows() {

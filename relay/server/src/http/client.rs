@@ -1,6 +1,7 @@
 //! Identifies a client by two optional headers: a display name, and a key that proves who it is.
 
 use super::error::{ApiError, ApiResult};
+use api::client::KEY_HEADER;
 use axum::http::{HeaderMap, HeaderName};
 use base::ids::{Hash, NodeId};
 use base::limits;
@@ -9,9 +10,6 @@ use percent_encoding::percent_decode_str;
 
 /// The display name, percent-encoded because header values are ASCII.
 pub const NAME_HEADER: HeaderName = HeaderName::from_static("wordraft-client");
-
-/// A secret that permits deleting the texts and jobs added with it.
-pub const KEY_HEADER: HeaderName = HeaderName::from_static("wordraft-client-key");
 
 /// A shorter one could be guessed.
 const KEY_BYTES_MIN: usize = 16;
@@ -48,6 +46,10 @@ impl Client {
             Some(key) => id_of(key),
         };
         Ok(Some(Client { author: Author { id, name }, is_proven: key.is_some() }))
+    }
+
+    pub fn proven_id(&self) -> Option<NodeId> {
+        self.is_proven.then_some(self.author.id)
     }
 
     /// Who it is in a round of hand-ins, if it has a key. No key leads to that id directly.

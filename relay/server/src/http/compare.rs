@@ -97,7 +97,7 @@ async fn answer(access: &Access, mut ask: Ask<Compare>, sides: &Sides) -> ApiRes
     // With a list, only one side needs a count.
     let b = if list.is_some() { &sides.a } else { &sides.b };
     let may_count = access.may_count(mode).await;
-    let (pair, warnings) = access.node.pair([&sides.a, b], mode, access.may_read(), may_count).await?;
+    let (pair, warnings) = access.node.pair([&sides.a, b], mode, may_count).await?;
     let mut answer = compare_pair(access, ask, pair, list).await?;
     answer.warn(warnings);
     Ok(answer)

@@ -95,7 +95,7 @@ pub async fn count(
     let count = |reading| async move {
         check_announced(&headers, Some(&parameters.name))?;
         let _permit = access.admit_upload().await?;
-        Ok(Json(counted(&access.node, parameters, key, text(body, reading)).await?).into_response())
+        Ok(Json(counted(&access.uploader(), parameters, key, text(body, reading)).await?).into_response())
     };
     keep_alive::answer_change(is_proxied, count).await
 }

@@ -134,7 +134,7 @@ pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> A
         Some(true) => Stored::WithCopies,
     };
     let ListParameters { documents, strict, tables, offset, limit, .. } = parameters;
-    let catalogue = access.node.catalogue_for(access.may_read()).await?;
+    let catalogue = access.node.catalogue().await?;
     let cluster = access.node.cluster().await?;
 
     long_work::run(|| {
@@ -207,7 +207,7 @@ pub async fn add(
     let is_proxied = access.is_proxied;
     let add = |reading| async move {
         let _permit = permit;
-        let added = store(&access.node, adding, &key, "documents", text(body, reading)).await?;
+        let added = store(&access.uploader(), adding, &key, "documents", text(body, reading)).await?;
         Ok(created(&access, added))
     };
     Ok(keep_alive::answer_change(is_proxied, add).await)
@@ -368,14 +368,12 @@ pub async fn show(
     let incomplete = missing_chunks(&access.node.cluster().await?, document);
     let known = access.node.document(document).await;
     if known.as_ref().map_or_else(|error| error.code == ErrorCode::NotFound, Document::is_table)
-        && let Some(view) = access.node.catalogue_for(access.may_read()).await?.view_in_tables(document)
+        && let Some(view) = access.node.catalogue().await?.view_in_tables(document)
     {
         return Ok(Json(DocumentView { incomplete, ..view }));
     }
 
-    let known = known?;
-    let (fields, identities) = access.node.descriptions(Some(document)).await?;
-    Ok(Json(DocumentView { incomplete, ..view::described(&known, &fields, &identities) }))
+    Ok(Json(DocumentView { incomplete, ..access.node.described(&known?).await? }))
 }
 
 /// Rename a text

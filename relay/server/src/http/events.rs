@@ -1,6 +1,6 @@
 //! Streams a node's events: as server-sent events for programs, and in a binary format for view-only pages.
 
-use super::access::{Access, Id, without_passages};
+use super::access::{Access, Id};
 use super::description::Binary;
 use super::error::ApiResult;
 use super::event_schemas::{ClusterEvent, Forgotten, JobEvent, Removed};
@@ -9,6 +9,7 @@ use super::row_events::RowEvents;
 use super::{Shared, cluster};
 use crate::api::view;
 use crate::driver::NodeHandle;
+use crate::service::SeenEvents;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
 use axum::http::header;
@@ -31,7 +32,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
-use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
+use tokio::time::{Instant, Interval, MissedTickBehavior, interval, timeout_at};
 
 const LOG: &str = "relay::http::events";
 
@@ -81,7 +82,7 @@ impl JobWatch {
             };
             match next {
                 Ok(Event::Job(job)) if job.id == self.job.id => {
-                    self.job = *job;
+                    self.job = self.node.as_seen(*job).await.ok()?;
                     return Some((self.job_event(), self));
                 }
                 Ok(Event::Cluster(view)) => {
@@ -134,10 +135,11 @@ pub async fn of_cluster(
     let first = access.node.cluster().await?;
     let mut check = interval(RELAY_CHECK_INTERVAL);
     check.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let rows = RowEvents::new(access.node.clone(), access.may_read()).await;
+    let seen = SeenEvents::of_changes(access.node.clone()).await;
+    let rows = RowEvents::new(access.node.clone()).await;
     let unsent = VecDeque::new();
     let mut watch =
-        ClusterWatch { access, state, events, rows, unsent, check, relays: Vec::new(), rooms: None };
+        ClusterWatch { access, state, events, seen, rows, unsent, check, relays: Vec::new(), rooms: None };
     let first = stream::iter([Ok(watch.cluster_event(first).await)]);
     Ok(Sse::new(first.chain(stream::unfold(watch, ClusterWatch::next))).keep_alive(KeepAlive::default()))
 }
@@ -149,6 +151,7 @@ struct ClusterWatch {
     access: Access,
     state: Shared,
     events: Receiver<Event>,
+    seen: SeenEvents,
     rows: RowEvents,
     unsent: VecDeque<Event>,
     check: Interval,
@@ -162,6 +165,9 @@ impl ClusterWatch {
     async fn next(mut self) -> Option<(SseItem, ClusterWatch)> {
         loop {
             while let Some(event) = self.unsent.pop_front() {
+                if let Event::Cluster(view) = event {
+                    return Some((Ok(self.cluster_event(*view).await), self));
+                }
                 if let Some(item) = to_sse(event) {
                     return Some((Ok(item), self));
                 }
@@ -169,9 +175,10 @@ impl ClusterWatch {
 
             let view = tokio::select! {
                 event = next_event(&self.access.node, &mut self.events) => match event {
-                    Ok(Event::Cluster(view)) => Some(*view),
                     Ok(event) => {
-                        self.unsent = self.rows.translate(event).await.into();
+                        for seen in self.seen.translate(event).await {
+                            self.unsent.extend(self.rows.translate(seen).await);
+                        }
                         None
                     }
                     // A fresh view of the cluster replaces the missed events.
@@ -259,37 +266,41 @@ pub const PAGE_STREAM_TYPE: &str = "application/x-wordraft-events";
     responses((status = 200, body = Binary, content_type = "application/x-wordraft-events")),
 )]
 pub async fn of_page(access: Access, State(state): State<Shared>, _: NoParameters) -> ApiResult<Response> {
-    let shows_passages = access.may_read();
     let node = access.node;
     // Subscribes before reading the state, so that no event is missed. Duplicates are harmless.
     let events = node.events();
-    let documents = node.documents().await?.into_iter().map(|it| Event::DocumentAdded(Box::new(it)));
-    let jobs = node.jobs().await?.into_iter().map(|job| Event::Job(Box::new(job)));
-    let (fields, identities) = node.descriptions(None).await?;
-    let cluster = Event::Cluster(Box::new(node.cluster().await?));
-    let first: Vec<Event> = documents
-        .chain(jobs)
-        .chain([Event::Identities(identities), Event::Fields(fields), cluster])
-        .collect();
-    let first = stream::iter(first).map(move |event| frame(Some(event), shows_passages));
-    let pieces =
-        first.chain(stream::unfold((node, events, shows_passages), next_frame)).map(Ok::<_, Infallible>);
+    let (seen, mut state_now) = SeenEvents::of_state(node.clone()).await?;
+    // The page takes the texts and jobs at the start for its lists.
+    state_now.sort_by_key(|event| !matches!(event, Event::DocumentAdded(_) | Event::Job(_)));
+    state_now.push(Event::Cluster(Box::new(node.cluster().await?)));
+
+    let watch = PageWatch { node, events, seen, unsent: state_now.into() };
+    let pieces = stream::unfold(watch, PageWatch::next).map(Ok::<_, Infallible>);
     let relays =
         [(RELAYS_HEADER, state.hub.as_ref().map(|hub| hub.addresses().join(" ")).unwrap_or_default())];
     Ok(([(header::CONTENT_TYPE, PAGE_STREAM_TYPE)], relays, Body::from_stream(pieces)).into_response())
 }
 
-/// A node, its events, and whether the client may see passages.
-type Watched = (NodeHandle, Receiver<Event>, bool);
+struct PageWatch {
+    node: NodeHandle,
+    events: Receiver<Event>,
+    seen: SeenEvents,
+    unsent: VecDeque<Event>,
+}
 
-/// Ends when the node stops or the page lags behind. The page then reconnects.
-async fn next_frame((node, mut events, shows_passages): Watched) -> Option<(Bytes, Watched)> {
-    let event = match timeout(KEEP_ALIVE_INTERVAL, next_event(&node, &mut events)).await {
-        Ok(Err(_) | Ok(Event::Fatal(_))) => return None,
-        Ok(Ok(event)) => Some(event),
-        Err(_) => None,
-    };
-    Some((frame(event, shows_passages), (node, events, shows_passages)))
+impl PageWatch {
+    /// Ends when the node stops or the page lags behind. The page then reconnects.
+    async fn next(mut self) -> Option<(Bytes, PageWatch)> {
+        let deadline = Instant::now() + KEEP_ALIVE_INTERVAL;
+        while self.unsent.is_empty() && Instant::now() < deadline {
+            match timeout_at(deadline, next_event(&self.node, &mut self.events)).await {
+                Ok(Err(_) | Ok(Event::Fatal(_))) => return None,
+                Ok(Ok(event)) => self.unsent = self.seen.translate(event).await,
+                Err(_) => break,
+            }
+        }
+        Some((frame(self.unsent.pop_front()), self))
+    }
 }
 
 /// Stands for a text's blocks, of which there may be many thousands, so that the page can tell when a text has changed.
@@ -300,13 +311,12 @@ fn digest_of(blocks: &[BlockRef]) -> BlockRef {
     BlockRef { hash: base::ids::Hash::of(&digest.to_le_bytes()), bytes: 0 }
 }
 
-fn frame(event: Option<Event>, shows_passages: bool) -> Bytes {
+fn frame(event: Option<Event>) -> Bytes {
     let event = event.map(|event| match event {
         Event::DocumentAdded(document) if !document.is_table() => Event::DocumentAdded(Box::new(Document {
             blocks: vec![digest_of(&document.blocks)],
             ..*document
         })),
-        Event::Job(job) if !shows_passages => Event::Job(Box::new(without_passages(*job))),
         event => event,
     });
     frames::write(event.as_ref()).into()

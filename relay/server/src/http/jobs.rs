@@ -102,7 +102,7 @@ pub async fn show(
     Query(parameters): Query<ShowParameters>,
 ) -> ApiResult<Json<JobView>> {
     check_top(parameters.top)?;
-    let job = access.shown(access.node.job(job).await?);
+    let job = access.node.job(job).await?;
     let waiting_for = access.node.cluster().await?.waiting_for(&job);
     let mut view = JobView { waiting_for, ..view::job(&job) };
     if let JobState::Done(result) = &job.state {

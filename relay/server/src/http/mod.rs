@@ -4,6 +4,7 @@
 //! [`crate::api`]. Any node answers for the whole cluster.
 
 pub(crate) mod access;
+mod answers;
 mod ask;
 mod asked;
 pub(crate) mod body;
@@ -78,7 +79,7 @@ pub use crate::api::{
     Options, StateView, Submission, Transfer, Ttl, ValueView, WordList, key_path, url_part,
 };
 pub use access::CLUSTER_HEADER;
-pub use client::{KEY_HEADER, NAME_HEADER};
+pub use client::NAME_HEADER;
 pub use cluster::BYTES_HEADER;
 pub(crate) use cluster::node_stopped;
 pub(crate) use error::ApiResult;
@@ -164,6 +165,7 @@ fn described(state: &AppState) -> Described {
         .of_room(View, routes!(events::of_job))
         .of_room_with_lists(View, routes!(compare::compare))
         .of_room(View, routes!(stop_words::stop_words))
+        .of_room(View, routes!(answers::show))
         .of_room_with_lists(Manage, routes!(cluster::backup))
         .of_room(Contribute, routes!(kv::list))
         .of_room(Contribute, routes!(kv::watch::events))

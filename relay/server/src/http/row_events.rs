@@ -14,14 +14,13 @@ const READ_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub struct RowEvents {
     node: NodeHandle,
-    may_read: bool,
-    /// As the client knows them. `None` while tables stand for their rows, because those are too many or cannot be read.
+    /// As the client knows them. `None` while tables stand for their rows, because those are too many, hidden or unreadable.
     known: Option<Arc<Tables>>,
 }
 
 impl RowEvents {
-    pub async fn new(node: NodeHandle, may_read: bool) -> RowEvents {
-        let mut events = RowEvents { node, may_read, known: None };
+    pub async fn new(node: NodeHandle) -> RowEvents {
+        let mut events = RowEvents { node, known: None };
         events.known = events.read().await;
         events
     }
@@ -55,9 +54,9 @@ impl RowEvents {
             None => Some(Arc::default()),
             Some(texts) if texts > limits::DOCUMENTS_MAX as u64 => None,
             Some(_) => {
-                let catalogue =
-                    timeout(READ_TIMEOUT, self.node.catalogue_for(self.may_read)).await.ok()?.ok()?;
-                Some(catalogue.tables.clone()).filter(|tables| tables.unreadable.is_empty())
+                let catalogue = timeout(READ_TIMEOUT, self.node.catalogue()).await.ok()?.ok()?;
+                let has_rows = !catalogue.hides_rows() && catalogue.tables.unreadable.is_empty();
+                has_rows.then(|| catalogue.tables.clone())
             }
         }
     }

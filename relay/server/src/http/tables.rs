@@ -52,7 +52,7 @@ async fn read<T: Send + 'static>(
     access: &Access,
     read: impl FnOnce(&Catalogue) -> ServiceResult<T> + Send + 'static,
 ) -> ApiResult<Json<T>> {
-    let catalogue = access.node.catalogue_for(access.may_read()).await?;
+    let catalogue = access.node.catalogue().await?;
     let outcome = tokio::task::spawn_blocking(move || read(&catalogue)).await;
     Ok(Json(outcome.map_err(|_| ApiError::defect("reading the tables has failed"))??))
 }

@@ -3,6 +3,7 @@
 use super::ServiceResult;
 use crate::driver::NodeHandle;
 use base::ids::JobId;
+use node::sight::Sight;
 use node::state_machine::Job;
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
@@ -60,7 +61,10 @@ impl NodeHandle {
     pub(super) async fn intact_jobs(&self) -> ServiceResult<Vec<Job>> {
         let mut jobs = self.jobs().await?;
         let mut damaged = self.damaged_results.0.lock();
-        damaged.retain(|id| jobs.iter().any(|job| job.id == *id && stored::result_of(job).is_ok()));
+        // Only a manager can tell that a job no longer exists.
+        if self.sight() == Sight::Manager {
+            damaged.retain(|id| jobs.iter().any(|job| job.id == *id && stored::result_of(job).is_ok()));
+        }
         jobs.retain(|job| !damaged.contains(&job.id));
         Ok(jobs)
     }

@@ -109,9 +109,9 @@ fn in_parallel<I: Send, T: Send>(
 
 impl Blocking {
     /// The texts that `which` selects.
-    pub(crate) fn select(&self, which: &str, mode: Mode, may_read: bool) -> ServiceResult<Selected> {
+    pub(crate) fn select(&self, which: &str, mode: Mode) -> ServiceResult<Selected> {
         let job = self.wait(OptionFuture::from(which.trim().parse().ok().map(|id| self.node.job(id))))?;
-        let catalogue = self.wait(self.node.catalogue_for(may_read))??;
+        let catalogue = self.wait(self.node.catalogue())??;
         let selected =
             catalogue.select(which, job.and_then(|job| job.ok()).as_ref(), mode, &|| self.checkpoint())?;
         selected.check_tables().map(|()| selected)

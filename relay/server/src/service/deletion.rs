@@ -23,7 +23,13 @@ impl NodeHandle {
         let catalogue = self.catalogue().await?;
         let Plan { earlier, current, rows, changed, report } =
             long_work::run(|| catalogue.deletion(selections))?;
-        changed.iter().try_for_each(may_delete)?;
+        changed.iter().try_for_each(&may_delete)?;
+
+        // An earlier version that the client does not see is another author's, and would count again.
+        let whole = self.whole_catalogue().await?;
+        let doomed: BTreeSet<&DocumentId> = current.iter().collect();
+        let versions = whole.identities.replaced().filter(|(_, current)| doomed.contains(current));
+        versions.filter_map(|(text, _)| whole.text(text)).try_for_each(&may_delete)?;
 
         self.delete_with_rows([earlier, current].concat(), rows, keeps_results).await?;
         Ok(report)
@@ -73,7 +79,7 @@ impl NodeHandle {
         };
 
         let is_affected = |text: &DocumentId| doomed.range(rows::rows_of(*text)).next().is_some();
-        let mut jobs = self.jobs().await?;
+        let mut jobs = self.all_jobs().await?;
         jobs.retain(|job| job.state == JobState::Running && job.documents.iter().any(is_affected));
         if !jobs.iter().all(Job::is_common) {
             return Err(conflict);

@@ -36,8 +36,11 @@ impl NodeHandle {
         let request = Request::Edit { edit: Box::new(edit), rights };
         let reply = match self.request(request.clone()).await {
             Err(error) if error.code == ErrorCode::Conflict && may_trash => {
-                for job in
-                    self.jobs().await?.iter().filter(|job| job.state == JobState::Running && job.is_common())
+                for job in self
+                    .all_jobs()
+                    .await?
+                    .iter()
+                    .filter(|job| job.state == JobState::Running && job.is_common())
                 {
                     self.await_job(job.id).await?;
                 }

@@ -1,10 +1,11 @@
 //! Typed wrappers for a node's key-value requests.
 
-use super::{ServiceResult, if_found, unexpected_reply, unpack};
+use super::{ServiceResult, if_found, request_error, unexpected_reply, unpack};
 use crate::driver::NodeHandle;
 use base::time::Duration;
 use bytes::Bytes;
-use node::api::{Consistency, KeyQuery, KeyView, Reply, Request};
+use node::api::{Consistency, ErrorCode, KeyQuery, KeyView, Reply, Request};
+use node::sight::Sight;
 use node::state_machine::{CacheOperation, Condition, Key, KeyChange, KeyEvent, KeyOperation, Version};
 
 /// A page of keys. Watch from `version` to get every later change.
@@ -48,12 +49,29 @@ pub enum KeyChanges {
 }
 
 impl NodeHandle {
+    /// A saved answer may be about hidden texts, so its keys are for managers.
+    fn sees_key(&self, key: &Key) -> bool {
+        self.sight() == Sight::Manager || !api::is_saved_answer(key.as_str())
+    }
+
     pub async fn key(&self, key: Key, consistency: Consistency) -> ServiceResult<KeyView> {
+        if !self.sees_key(&key) {
+            let message = "only managers can read the keys of saved answers";
+            return Err(request_error(ErrorCode::NotFound, message, "open the answer on the page"));
+        }
+        self.any_key(key, consistency).await
+    }
+
+    pub(super) async fn any_key(&self, key: Key, consistency: Consistency) -> ServiceResult<KeyView> {
         unpack!(self.request(Request::GetKey { key, consistency }).await?, Reply::Key(view) => *view)
     }
 
     pub async fn keys(&self, query: KeyQuery, consistency: Consistency) -> ServiceResult<KeyPage> {
-        unpack!(self.request(Request::ListKeys { query, consistency }).await?, Reply::Keys { keys, next, version } => KeyPage { keys, next, version })
+        let reply = self.request(Request::ListKeys { query, consistency }).await?;
+        let mut page =
+            unpack!(reply, Reply::Keys { keys, next, version } => KeyPage { keys, next, version })?;
+        page.keys.retain(|view| self.sees_key(&view.key));
+        Ok(page)
     }
 
     pub async fn put_key(
@@ -98,7 +116,10 @@ impl NodeHandle {
     /// Waits until a key with `prefix` has a change later than `after`.
     pub async fn watch_keys(&self, prefix: String, after: Version) -> ServiceResult<KeyChanges> {
         match self.request(Request::WatchKeys { prefix, after: Some(after) }).await? {
-            Reply::KeyEvents { events, next } => Ok(KeyChanges::Known { events, next }),
+            Reply::KeyEvents { mut events, next } => {
+                events.retain(|event| self.sees_key(&event.key));
+                Ok(KeyChanges::Known { events, next })
+            }
             Reply::KeyEventsMissed { version } => Ok(KeyChanges::Missed { version }),
             _ => Err(unexpected_reply()),
         }

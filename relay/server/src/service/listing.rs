@@ -3,16 +3,18 @@
 use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
 use crate::long_work;
-use base::ids::{DocumentId, JobId};
+use api::DocumentView;
+use base::ids::JobId;
 use node::api::{Reply, Request};
-use node::identities::Identities;
+use node::sight::Sight;
+use node::state_machine::Document;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 use stored::Catalogue;
-use stored::chosen::AllFields;
 use stored::tables::ColumnCache;
+use stored::views::described;
 use tokio::time::Instant;
 use words::Mode;
 
@@ -82,13 +84,28 @@ impl CatalogueCache {
 }
 
 impl NodeHandle {
-    /// The fields and the identities of one text, or else of all.
-    pub async fn descriptions(&self, document: Option<DocumentId>) -> ServiceResult<(AllFields, Identities)> {
-        unpack!(self.request(Request::ListFields { document }).await?, Reply::Fields(fields, identities) => (fields, identities))
+    /// The room as the client sees it. It has every change that was acknowledged before the call.
+    pub(crate) async fn catalogue(&self) -> ServiceResult<Arc<Catalogue>> {
+        let whole = self.whole_catalogue().await?;
+        Ok(match self.sight() {
+            Sight::Manager => whole,
+            sight => long_work::run(|| whole.seen_with(sight)),
+        })
     }
 
-    /// Has every change that was acknowledged before the call.
-    pub(crate) async fn catalogue(&self) -> ServiceResult<Arc<Catalogue>> {
+    /// A text with its fields.
+    pub(crate) async fn described(&self, text: &Document) -> ServiceResult<DocumentView> {
+        if self.sight() != Sight::Manager {
+            let catalogue = self.catalogue().await?;
+            return Ok(described(text, &catalogue.fields, &catalogue.identities));
+        }
+
+        // Nothing is hidden from a manager, so the other texts need not be listed.
+        let reply = self.request(Request::ListFields { document: Some(text.id) }).await?;
+        unpack!(reply, Reply::Fields(fields, identities) => described(text, &fields, &identities))
+    }
+
+    pub(super) async fn whole_catalogue(&self) -> ServiceResult<Arc<Catalogue>> {
         let cache = &self.catalogue_cache;
         let version = self.texts_version().await?;
         cache.touch();
@@ -104,12 +121,6 @@ impl NodeHandle {
         *cache.catalogue.lock() = Some(catalogue.clone());
         cache.touch();
         Ok(catalogue)
-    }
-
-    /// The same, as a client may see it that may not read passages.
-    pub(crate) async fn catalogue_for(&self, may_read: bool) -> ServiceResult<Arc<Catalogue>> {
-        let catalogue = self.catalogue().await?;
-        Ok(if may_read { catalogue } else { long_work::run(|| catalogue.for_viewers()) })
     }
 
     pub(super) fn columns(&self) -> Arc<ColumnCache> {

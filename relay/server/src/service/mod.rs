@@ -1,7 +1,11 @@
 //! A node's requests as typed async calls, for the HTTP API and the memcached port.
 //!
 //! They hold at most a few chunks of a text and one block of a table at a time, however large those are.
+//!
+//! A handle has its client's [sight](node::sight::Sight), and these calls return only what that client sees. Those that read the whole
+//! room are private to this module.
 
+mod answers;
 mod archive;
 mod attempts;
 mod cluster;
@@ -17,6 +21,7 @@ mod new_file;
 mod report;
 mod requests;
 mod rounds;
+mod seen_events;
 mod sides;
 mod table;
 mod tables;
@@ -35,6 +40,7 @@ pub use questions::fields::value_of;
 pub use report::report;
 pub(crate) use rounds::HandIn;
 pub use search::collation::{compare_names as by_name, name_key as sort_key};
+pub(crate) use seen_events::SeenEvents;
 pub(crate) use sides::Pair;
 pub use stored::chosen::Stored;
 pub use stored::names::some_of;

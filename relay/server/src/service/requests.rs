@@ -1,21 +1,32 @@
 //! Typed wrappers for a node's simple requests: members, texts, jobs, and the replicated state.
 
-use super::{ServiceResult, unpack};
+use super::{ServiceResult, request_error, unpack};
 use crate::driver::NodeHandle;
+use crate::long_work;
 use base::ids::{DocumentId, JobId, NodeId};
 use bytes::Bytes;
-use node::api::{ClusterView, ErrorCode, MemberAnswer, Reply, Request};
-use node::state_machine::{Action, BlockRef, Document, Job, JobKind, JobOptions, MemberPolicy};
+use node::api::{ClusterView, ErrorCode, MemberAnswer, Reply, Request, RequestError};
+use node::sight::Sight;
+use node::state_machine::{Action, BlockRef, Document, Job, JobKind, JobOptions, JobState, MemberPolicy};
 use raft::Index;
+use std::sync::Arc;
+use stored::Catalogue;
+use stored::chosen::refusal;
 
 impl NodeHandle {
     pub async fn cluster(&self) -> ServiceResult<ClusterView> {
-        unpack!(self.request(Request::Cluster).await?, Reply::Cluster(view) => *view)
+        unpack!(self.request(Request::Cluster).await?, Reply::Cluster(view) => self.sight().cluster(*view))
     }
 
     /// How each member that answers in time sees the cluster.
     pub async fn ask_members(&self) -> ServiceResult<Vec<MemberAnswer>> {
-        unpack!(self.request(Request::AskMembers).await?, Reply::Answers(answers) => answers)
+        let mut answers = unpack!(self.request(Request::AskMembers).await?, Reply::Answers(all) => all)?;
+
+        // A member's trouble names the texts that are damaged.
+        if self.sight() != Sight::Manager && !self.cluster().await?.incomplete.is_empty() {
+            answers.iter_mut().for_each(|answer| answer.view.trouble.clear());
+        }
+        Ok(answers)
     }
 
     /// Returns when there is a new leader. `None`: the best other voter.
@@ -42,12 +53,11 @@ impl NodeHandle {
         self.request(Request::Pardon { node }).await.map(drop)
     }
 
-    pub async fn documents(&self) -> ServiceResult<Vec<Document>> {
-        unpack!(self.request(Request::ListDocuments).await?, Reply::Documents(documents) => documents)
-    }
-
     /// A text or a table, but no row.
     pub async fn document(&self, document: DocumentId) -> ServiceResult<Document> {
+        if self.sight() != Sight::Manager {
+            return self.catalogue().await?.text_or_table(document).cloned().ok_or_else(|| no_text(document));
+        }
         unpack!(self.request(Request::GetDocument { document }).await?, Reply::Document(document) => *document)
     }
 
@@ -78,20 +88,75 @@ impl NodeHandle {
         options: JobOptions,
         kind: JobKind,
     ) -> ServiceResult<Job> {
-        expect_job(self.request(Request::SubmitJob { job, documents, options, kind }).await?)
+        let documents = self.stored_ids(documents).await?;
+        self.seen_job(self.request(Request::SubmitJob { job, documents, options, kind }).await?).await
+    }
+
+    /// The stored texts that the client means by these ids. Fails if it does not see one of them.
+    pub(super) async fn stored_ids(&self, texts: Vec<DocumentId>) -> ServiceResult<Vec<DocumentId>> {
+        if self.sight() == Sight::Manager {
+            return Ok(texts);
+        }
+        let catalogue = self.catalogue().await?;
+        let is_seen = |id| catalogue.text_or_table(id).is_some() || catalogue.tables.rows.find(id).is_some();
+        match texts.iter().find(|id| !is_seen(**id)) {
+            Some(hidden) => Err(no_text(*hidden)),
+            None => Ok(catalogue.stored_ids(&texts)),
+        }
     }
 
     pub async fn jobs(&self) -> ServiceResult<Vec<Job>> {
+        if self.sight() == Sight::Manager {
+            return self.all_jobs().await;
+        }
+        Ok(self.catalogue_and_jobs().await?.1)
+    }
+
+    pub(super) async fn catalogue_and_jobs(&self) -> ServiceResult<(Arc<Catalogue>, Vec<Job>)> {
+        // The texts are read last, so that those of a new job are among them.
+        let jobs = self.all_jobs().await?;
+        let catalogue = self.catalogue().await?;
+        let seen = jobs.into_iter().filter_map(|job| catalogue.job(job, self.sight()));
+        let seen = long_work::run(|| seen.collect());
+        Ok((catalogue, seen))
+    }
+
+    pub(super) async fn all_jobs(&self) -> ServiceResult<Vec<Job>> {
         unpack!(self.request(Request::ListJobs).await?, Reply::Jobs(jobs) => jobs)
     }
 
     pub async fn job(&self, job: JobId) -> ServiceResult<Job> {
-        expect_job(self.request(Request::GetJob { job }).await?)
+        self.seen_job(self.request(Request::GetJob { job }).await?).await
     }
 
     /// Waits until the job has ended, successfully or not.
     pub async fn await_job(&self, job: JobId) -> ServiceResult<Job> {
-        expect_job(self.request(Request::AwaitJob { job }).await?)
+        self.seen_job(self.request(Request::AwaitJob { job }).await?).await
+    }
+
+    async fn seen_job(&self, reply: Reply) -> ServiceResult<Job> {
+        self.as_seen(unpack!(reply, Reply::Job(job) => *job)?).await
+    }
+
+    /// A job as the client sees it. Fails if it does not.
+    pub(crate) async fn as_seen(&self, job: Job) -> ServiceResult<Job> {
+        if self.sight() == Sight::Manager {
+            return Ok(job);
+        }
+        let unknown = format!("there is no job {}", job.id);
+        let seen = self.catalogue().await?.job(job, self.sight());
+        seen.ok_or_else(|| request_error(ErrorCode::NotFound, unknown, "list the jobs to see their ids"))
+    }
+
+    /// Counts that questions have started can be made again, so the oldest make way before they could push out the members' jobs.
+    pub(crate) async fn limit_implicit_counts(&self) -> ServiceResult<()> {
+        let mut jobs = self.all_jobs().await?;
+        jobs.retain(|job| job.is_common() && job.state != JobState::Running && !job.shows_passages());
+        jobs.sort_by_key(|job| std::cmp::Reverse(job.submitted_at));
+        for job in jobs.iter().skip(base::limits::JOBS_MAX / 4) {
+            let _forgotten_by_another = self.forget_job(job.id).await;
+        }
+        Ok(())
     }
 
     /// Deletes a finished job and its result.
@@ -109,6 +174,7 @@ impl NodeHandle {
     }
 }
 
-fn expect_job(reply: Reply) -> ServiceResult<Job> {
-    unpack!(reply, Reply::Job(job) => *job)
+/// A hidden text is reported like one that never existed.
+fn no_text(id: DocumentId) -> RequestError {
+    refusal(ErrorCode::NotFound, format!("there is no text with the id {id}"))
 }

@@ -28,13 +28,11 @@ impl NodeHandle {
         &self,
         [a, b]: [&str; 2],
         mode: Mode,
-        may_read: bool,
         may_count: bool,
     ) -> ServiceResult<(Pair, Vec<String>)> {
         let [a, b] = [a, b].map(str::to_owned);
         let select = move |cluster: Blocking| {
-            let (catalogue, jobs) =
-                cluster.wait(try_join(cluster.node.catalogue_for(may_read), cluster.node.jobs()))??;
+            let (catalogue, jobs) = cluster.wait(cluster.node.catalogue_and_jobs())??;
             ServiceResult::Ok((sides(&catalogue, &jobs, &a, &b, &|| cluster.checkpoint())?, jobs))
         };
         let (sides, mut jobs) = Blocking::run(self.clone(), Queue::Questions, select).await?;
@@ -83,7 +81,6 @@ impl NodeHandle {
             })?,
         };
         let documents: Vec<DocumentId> = texts.iter().map(|text| text.id).collect();
-        let set = documents.iter().copied().collect();
 
         // A view-only link cannot count again, so it keeps the counts from before an upgrade.
         let mut modes = vec![rules.0];
@@ -107,7 +104,7 @@ impl NodeHandle {
                 let hint = "this link is view-only: ask a member to count these texts";
                 return Err(request_error(ErrorCode::Conflict, message, hint));
             }
-            None => self.submit_common_job(Job::common_id(&set, rules.0, rules.1), documents, rules).await?,
+            None => self.submit_common_job(documents, rules).await?,
         };
 
         let job = self.await_job(id).await?;
@@ -120,10 +117,11 @@ impl NodeHandle {
 
     async fn submit_common_job(
         &self,
-        common: JobId,
         documents: Vec<DocumentId>,
         (mode, kind): (Mode, JobKind),
     ) -> ServiceResult<JobId> {
+        let stored = self.stored_ids(documents.clone()).await?;
+        let common = Job::common_id(&stored.into_iter().collect(), mode, kind);
         let options = JobOptions { mode, top: TOP, verify: 1 };
         match self.submit_job(Some(common), documents.clone(), options, kind).await {
             Ok(job) if job.state == JobState::Running => Ok(common),

@@ -8,7 +8,7 @@ use base::time::{Duration, Time};
 use bytes::Bytes;
 use node::wire::host::{HOST_HEADER, is_loopback};
 use node::wire::invitation::Permission;
-use server::http::{KEY_HEADER, NAME_HEADER};
+use server::http::NAME_HEADER;
 use server::person;
 use std::error::Error;
 use wordraft_relay::tls::trust;
@@ -31,7 +31,7 @@ pub fn of(link: &Link) -> Result<Client, Failure> {
 pub fn named(link: &Link, author: &str) -> Result<Client, Failure> {
     let name = concat!("wordraft/", env!("CARGO_PKG_VERSION"));
     let builder = reqwest::Client::builder().user_agent(name).connect_timeout(CONNECT_TIMEOUT);
-    let builder = builder.default_headers(identity_headers(link, author));
+    let builder = builder.default_headers(identity_headers(author));
     // This timeout would abort uploads to a busy relay. The client detects stalls itself.
     #[cfg(target_os = "linux")]
     let builder = builder.tcp_user_timeout(None);
@@ -46,13 +46,9 @@ pub fn named(link: &Link, author: &str) -> Result<Client, Failure> {
     Ok(Client::new(Http { client }, link.into(), Timeouts::default()))
 }
 
-/// Headers that identify the user. Only contributors need a persistent key.
-fn identity_headers(link: &Link, author: &str) -> HeaderMap {
-    let contributes = link.token().is_some_and(|token| token.permission() == Permission::Contribute);
-    let key = if contributes { person::key() } else { None };
-    let headers = [(NAME_HEADER, Some(api::url_part(author))), (KEY_HEADER, key)];
-    let shown = |(header, value): (HeaderName, Option<String>)| Some((header, value?.parse().ok()?));
-    headers.into_iter().filter_map(shown).collect()
+/// The header that names the user.
+fn identity_headers(author: &str) -> HeaderMap {
+    HeaderMap::from_iter(api::url_part(author).parse().ok().map(|name| (NAME_HEADER, name)))
 }
 
 /// Streams a response to standard output.
@@ -78,6 +74,10 @@ impl Transport for Http {
         };
         let mut response = request.send().await.map_err(broken)?;
         Ok((response.status(), std::mem::take(response.headers_mut()), response))
+    }
+
+    fn lasting_key(&self) -> Option<String> {
+        person::key()
     }
 
     async fn read(&self, body: &mut reqwest::Response) -> Result<Option<Bytes>, Broken> {

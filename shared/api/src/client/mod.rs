@@ -44,8 +44,12 @@ use futures_util::FutureExt as _;
 use hosts::Hosts;
 use http::header::{AUTHORIZATION, RETRY_AFTER};
 use serde::de::DeserializeOwned;
+use session::invitation::Permission;
 use session::link::RoomLink;
 use std::sync::Arc;
+
+/// A secret that permits seeing, changing and deleting the texts and jobs added with it.
+pub const KEY_HEADER: HeaderName = HeaderName::from_static("wordraft-client-key");
 
 #[derive(Clone, Copy, Debug)]
 pub struct Timeouts {
@@ -81,6 +85,8 @@ struct Shared<T> {
     room: RoomName,
     /// The value of `Authorization`. The secret itself is never sent.
     bearer: Option<String>,
+    /// A contributor needs it to see its own temporary texts.
+    key: Option<String>,
     timeouts: Timeouts,
 }
 
@@ -107,8 +113,11 @@ impl<T: Transport> Client<T> {
         RoomLink { origins, room, fragment }: RoomLink,
         timeouts: Timeouts,
     ) -> Client<T> {
+        let permission = fragment.pass.as_ref().map(|pass| pass.credential().permission());
+        let new_key = || transport.lasting_key().unwrap_or_else(|| HEXLOWER.encode(&transport.random()));
+        let key = (permission == Some(Permission::Contribute)).then(new_key);
         let bearer = fragment.pass.map(|pass| format!("Bearer {}", pass.credential().to_text()));
-        Client(Arc::new(Shared { transport, hosts: Hosts::new(origins), room, bearer, timeouts }))
+        Client(Arc::new(Shared { transport, hosts: Hosts::new(origins), room, bearer, key, timeouts }))
     }
 
     pub async fn get<A: DeserializeOwned>(&self, path: &str) -> Result<A, Error> {
@@ -201,9 +210,10 @@ impl<T: Transport> Client<T> {
     }
 
     async fn send_to(&self, origin: &str, request: &Request, body: Body) -> Result<Response<T>, Broken> {
-        let Shared { transport, hosts, room, bearer, timeouts } = &*self.0;
+        let Shared { transport, hosts, room, bearer, key, timeouts } = &*self.0;
         let mut headers = request.headers.clone();
         headers.extend(bearer.iter().filter_map(|bearer| Some((AUTHORIZATION, bearer.parse().ok()?))));
+        headers.extend(key.iter().filter_map(|key| Some((KEY_HEADER, key.parse().ok()?))));
         let url = match request.path.starts_with(crate::ROOMS_PATH) {
             true => format!("{origin}{}", request.path),
             false => format!("{origin}{}/{room}/{}", crate::ROOMS_PATH, request.path),

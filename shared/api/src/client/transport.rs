@@ -32,6 +32,11 @@ pub trait Transport {
 
     fn random(&self) -> [u8; 16];
 
+    /// The secret by which a contributor owns what it adds. Without one, a client owns it only for as long as it exists.
+    fn lasting_key(&self) -> Option<String> {
+        None
+    }
+
     /// What to do if a connection cannot be made, or is interrupted.
     fn hint(&self, _: Cause) -> String {
         "check the link, and that the relay is running".to_owned()

@@ -246,3 +246,18 @@ pub enum What {
         name: String,
     },
 }
+
+impl What {
+    /// The job whose course this event reports.
+    pub fn job(&self) -> Option<JobId> {
+        let (What::JobSubmitted { job, .. }
+        | What::JobDone { job, .. }
+        | What::JobFailed { job, .. }
+        | What::JobCancelled { job, .. }
+        | What::TasksReassigned { job, .. }) = self
+        else {
+            return None;
+        };
+        Some(*job)
+    }
+}

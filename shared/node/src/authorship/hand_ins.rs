@@ -19,14 +19,14 @@ type Pupil<'a> = (HandedIn, &'a str);
 impl<'a> Class<'a> {
     pub fn of(texts: impl Iterator<Item = Pupil<'a>>) -> Class<'a> {
         let mut class = Class::default();
-        for (HandedIn { round, pupil }, name) in texts {
+        for (HandedIn { round, pupil, .. }, name) in texts {
             class.namesakes.entry((round, name)).or_default().insert(pupil);
         }
         class
     }
 
     /// `Ana`, `Sam #2: My holidays`, or with several rounds, `Ana (Week 1)`.
-    pub fn label(&self, text: &str, (HandedIn { round, pupil }, name): Pupil<'a>) -> Option<String> {
+    pub fn label(&self, text: &str, (HandedIn { round, pupil, .. }, name): Pupil<'a>) -> Option<String> {
         let mut label = name.to_owned();
         let namesakes = self.namesakes.get(&(round, name))?;
         if namesakes.len() > 1 {
@@ -53,7 +53,7 @@ mod tests {
     #[test]
     fn a_hand_in_is_labelled_by_its_pupil() {
         let all = [(1, 9, "Sam"), (1, 2, "Ana"), (1, 10, "Sam"), (1, 2, "Ana"), (2, 4, "Sam")]
-            .map(|(round, pupil, name)| (HandedIn { round, pupil }, name));
+            .map(|(round, pupil, name)| (HandedIn { round, pupil, is_revealed: true }, name));
 
         let first_round = Class::of(all[..4].iter().copied());
         assert_eq!(first_round.label("Phones/Untitled", all[2]).unwrap(), "Sam #2");

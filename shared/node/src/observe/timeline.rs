@@ -175,6 +175,10 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
             Change::DocumentAdded(id) => {
                 let Some(document) = state.documents.get(id) else { continue };
                 let (name, bytes) = (document.name.clone(), document.bytes);
+                // A page must know that a hand-in is private before it could show it.
+                if let Some(identity) = env.machine.identities().get(id).filter(|it| it.hand_in.is_some()) {
+                    ready.events.push(Event::Identities(Identities(map_of([(*id, identity.clone())]))));
+                }
                 ready.events.push(Event::DocumentAdded(Box::new(document.clone())));
                 What::DocumentAdded { document: *id, name, bytes, by: by.clone() }
             }

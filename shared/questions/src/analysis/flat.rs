@@ -6,6 +6,7 @@ use crate::report::thousands;
 use crate::row_groups::{GroupReader, Item, Rows, are_listed, read_each, read_some};
 use crate::survey::{Order, Take};
 use crate::{Corpus, Error, Scan, Spool, Syntax, Text};
+use base::ids::JobId;
 use parking_lot::Mutex;
 use rows::ROW_END;
 use search::{Segment, Segmenter};
@@ -71,7 +72,8 @@ impl<'a> Layout<'a> {
 
 impl<'a, C: Corpus> Flat<'a, C> {
     pub fn new(corpus: &'a C, takes_rows: bool) -> Self {
-        let layout = corpus.rows().filter(|_| !takes_rows).map(|rows| Layout::of(rows, corpus.texts()));
+        let rows = corpus.rows().filter(|rows| !takes_rows || rows.are_hidden());
+        let layout = rows.map(|rows| Layout::of(rows, corpus.texts()));
         Flat { corpus, layout }
     }
 
@@ -81,7 +83,7 @@ impl<'a, C: Corpus> Flat<'a, C> {
     }
 
     pub fn warning(&self) -> Option<String> {
-        let layout = self.layout.as_ref().filter(|layout| !are_listed(layout.rows))?;
+        let layout = self.layout.as_ref().filter(|it| !are_listed(it.rows) && !it.rows.are_hidden())?;
         Some(format!(
             "each table counts as one text here, because this answer has a figure for each text, and there are more than {}. Select fewer rows, or group them by a field",
             thousands(layout.rows.listed_max as u64)
@@ -230,6 +232,10 @@ impl<C: Corpus> Corpus for Flat<'_, C> {
 
     fn rows(&self) -> Option<&Rows> {
         self.corpus.rows().filter(|_| self.layout.is_none())
+    }
+
+    fn key(&self) -> Option<JobId> {
+        self.corpus.key()
     }
 
     fn surveys_rows(&self) -> bool {

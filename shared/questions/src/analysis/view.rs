@@ -9,6 +9,7 @@ use crate::parts::{self, Division, PART_FIELD};
 use crate::row_groups::{GroupReader, Rows};
 use crate::survey::{Order, Take};
 use crate::{Analysis, Common, Corpus, Error, Hidden, Options, Scan, Spool, Syntax, Text};
+use base::ids::JobId;
 use parking_lot::Mutex;
 use search::{Sampling, Segment};
 use std::iter::repeat_n;
@@ -223,6 +224,10 @@ impl<C: Corpus> Corpus for View<'_, C> {
 
     fn rows(&self) -> Option<&Rows> {
         self.corpus.rows()
+    }
+
+    fn key(&self) -> Option<JobId> {
+        self.corpus.key()
     }
 
     fn surveys_rows(&self) -> bool {

@@ -43,6 +43,23 @@ pub enum Standing {
     Gone,
 }
 
+/// How much of a table a reader is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shown {
+    /// Its rows and their earlier versions.
+    All,
+    /// The rows that count.
+    CurrentRows,
+    /// The rows that count, without their names and fields.
+    Texts,
+}
+
+impl Shown {
+    fn standing(self, standing: Standing) -> Standing {
+        if self == Shown::All || standing == Standing::Current { standing } else { Standing::Gone }
+    }
+}
+
 /// The rows of some tables.
 #[derive(Debug, Default)]
 pub struct RowList {
@@ -99,25 +116,27 @@ impl RowList {
         if is_there { Standing::EarlierVersion } else { Standing::Current }
     }
 
-    /// The same rows without the cells that are also stored as texts, which a view-only link must not read.
-    pub fn without_text_columns(&self, is_text: &dyn Fn(&str) -> bool) -> RowList {
-        let mut tables = self.tables.clone();
-        for group in tables.iter_mut().flat_map(|source| &mut source.table.groups) {
-            if !group.columns.cells.iter().any(|(header, _)| is_text(header)) {
-                continue;
+    /// Only the tables for which `shows` gives an answer, and only so much of each.
+    pub fn restricted(&self, shows: &dyn Fn(usize) -> Option<Shown>) -> RowList {
+        let mut tables = Vec::new();
+        let mut standings = Vec::new();
+        for (number, source) in self.tables.iter().enumerate() {
+            let Some(shown) = shows(number) else { continue };
+            let mut source = source.clone();
+            if shown == Shown::Texts {
+                source.table.fields.clear();
+                source.text_columns.clear();
             }
-            let Columns { cells, names, .. } = group.columns_mut();
-            for (_, column) in cells.extract_if(.., |(header, _)| is_text(header)) {
-                for row in 0..names.codes.len() {
-                    // A name is a cell that was cut short, or numbered if it recurs.
-                    if names.get(row).zip(column.get(row)).is_some_and(|(name, cell)| begin_alike(name, cell))
-                    {
-                        names.set(row, None);
-                    }
-                }
+
+            let mut rest = &self.standings[self.slots_of_table(number)];
+            for group in &mut source.table.groups {
+                let own = rest.split_off(..group.columns.len()).expect("each row has a standing");
+                restrict(&mut group.columns, own, shown);
+                standings.extend(own.iter().map(|standing| shown.standing(*standing)));
             }
+            tables.push(source);
         }
-        RowList::new(tables)
+        RowList { standings, ..RowList::new(tables) }
     }
 
     /// The number of slots.
@@ -459,7 +478,34 @@ fn keep<T>(kept: &mut Vec<T>, newest: T, max: usize) {
     kept.truncate(max);
 }
 
-fn begin_alike(name: &str, cell: &str) -> bool {
-    const COMPARED_LETTERS: usize = 8;
-    name.chars().zip(cell.chars()).take(COMPARED_LETTERS).all(|(one, other)| one == other)
+/// Erases the names and fields that are not shown, also from the dictionaries, from which hints and warnings quote.
+fn restrict(columns: &mut Arc<Columns>, standings: &[Standing], shown: Shown) {
+    let is_unchanged = match shown {
+        Shown::All => true,
+        Shown::CurrentRows => !standings.contains(&Standing::EarlierVersion),
+        Shown::Texts => false,
+    };
+    if is_unchanged {
+        return;
+    }
+
+    let Columns { names, cells, typed, .. } = Arc::make_mut(columns);
+    if shown == Shown::Texts {
+        *names = Column::default();
+        cells.clear();
+        typed.clear();
+        return;
+    }
+
+    let of_current = |column: &Column| {
+        let rows = standings.iter().enumerate();
+        Column::of(rows.map(|(row, standing)| column.get(row).filter(|_| *standing == Standing::Current)))
+    };
+    *names = of_current(names);
+    for fields in [cells, typed] {
+        fields.retain_mut(|(_, column)| {
+            *column = of_current(column);
+            column.has_values()
+        });
+    }
 }

@@ -184,7 +184,16 @@ impl RoomAddress {
         {
             return Ok(answer);
         }
-        self.send(path, request).await
+
+        // The relay does not know which member asks, so it hides a contributor's own earlier versions and temporary texts.
+        let answer = self.send(path, request).await?;
+        if answer.status() == 404
+            && permission() == Permission::Contribute
+            && let Some(own) = ask_tab().await.filter(Response::ok)
+        {
+            return Ok(own);
+        }
+        Ok(answer)
     }
 
     /// The token is sent in a header, because URLs get logged.

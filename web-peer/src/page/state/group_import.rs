@@ -374,7 +374,10 @@ pub(super) async fn start_worker(controller: &Controller, client: &Client) -> Re
     let worker = Files::start_script(ANSWERS_SCRIPT, &controller.build_notice()).await?;
     let channel = MessageChannel::new().map_err(|thrown| text_of(&thrown))?;
     client.attach(channel.port1());
-    worker.send(&ToAnswers::Attach, Attachment::Port(channel.port2()));
+    worker.send(
+        &ToAnswers::Attach(crate::page::browser::address::permission()),
+        Attachment::Port(channel.port2()),
+    );
     Ok(worker)
 }
 

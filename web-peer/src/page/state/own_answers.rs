@@ -1,7 +1,7 @@
 //! Passes requests that no server can answer to this tab's own worker, `web-peer/answers`.
 
 use super::controller::{Controller, use_controller};
-use crate::page::browser::address::OWN_ANSWERS;
+use crate::page::browser::address::{OWN_ANSWERS, permission};
 use crate::page::browser::lifecycle::{self, Listener};
 use crate::site::{is_site, url_of};
 use bridge::answers::{FromAnswers, ToAnswers};
@@ -159,7 +159,8 @@ impl Answers {
         let channel = MessageChannel::new().ok()?;
         self.controller.as_ref()?.client()?.attach(channel.port1());
         let running = self.worker.as_mut()?;
-        post_with(&running.worker, &ToAnswers::Attach, Attachment::Port(channel.port2())).ok()?;
+        post_with(&running.worker, &ToAnswers::Attach(permission()), Attachment::Port(channel.port2()))
+            .ok()?;
         running.is_ready = true;
 
         for (id, Pending { path, .. }) in &self.pending {

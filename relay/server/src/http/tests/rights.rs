@@ -35,7 +35,7 @@ const ROUTES_BY_PERMISSION: [&str; 6] = [
     "nothing: get /api/docs, get /api/openapi.json, get /livez, get /readyz, post /api/v1/join",
     "read: get collocates, get documents/{document}/content, get find, get parts, get passage",
     "secret: get /api/v1/rooms, post /api/v1/rooms",
-    "view: get /api/v1/rooms/{room}, get changes, get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get dispersion, \
+    "view: get /api/v1/rooms/{room}, get answers/{answer}, get changes, get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get dispersion, \
      get documents, get documents/{document}, get frequencies, get invitations, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
      get keywords, get mentions, get rows, get stop-words, get tables, get trend, get variety, get words",
 ];

@@ -67,7 +67,7 @@ pub async fn put(
     body: Body,
 ) -> ApiResult<Response> {
     check_announced(&headers, None)?;
-    let (node, key) = (access.node.clone(), IdempotencyKey::new("the name of an upload", &name)?);
+    let (node, key) = (access.uploader(), IdempotencyKey::new("the name of an upload", &name)?);
     let uploads = state.uploads.of(access.room.clone());
     // The task that stores an open upload has its permit already.
     let permit = if part.first > 0 && uploads.is_open(&name) { None } else { access.admit_upload().await? };

@@ -44,6 +44,8 @@ impl Model {
     ) {
         jobs.iter_mut().for_each(|job| self.unnamed.rename_workers(job));
         let changed = self.changed.take().unwrap_or_default();
+        let ids: Vec<DocumentId> = documents.iter().map(|text| text.id).collect();
+        Rc::make_mut(&mut self.hidden).keep_only(&changed);
         let documents = documents.into_iter().map(|document| (document.id, Rc::new(document)));
         let (lists, documents): (Vec<_>, _) = documents.partition(|(_, text)| text.word_list().is_some());
         merge(&mut self.word_lists, lists, &changed.documents);
@@ -53,6 +55,7 @@ impl Model {
         merge(&mut self.jobs, jobs.into_iter().map(|job| (job.id, Rc::new(job))), &changed.jobs);
 
         self.common = set_of(self.jobs.values().filter(|job| job.is_common()).map(|job| job.id));
+        self.sort_out(&ids);
         self.is_loaded = true;
         self.note_change();
     }
@@ -93,6 +96,15 @@ impl Model {
         ) {
             self.note_change();
         }
+
+        let texts = self.forget_hidden(&event);
+        self.apply(event);
+        if let Some(texts) = texts {
+            self.sort_out(&texts);
+        }
+    }
+
+    fn apply(&mut self, event: Event) {
         match event {
             Event::Cluster(view) => self.set_cluster(*view),
             Event::Progress(progress) => {
@@ -131,6 +143,7 @@ impl Model {
                 Rc::make_mut(&mut self.identities).0.remove(&id);
             }
             Event::Happened(Happening { what: What::LevelRaised { .. }, .. }) if self.is_new_cluster() => {}
+            Event::Happened(happening) if self.hidden.covers(&happening.what) => {}
             Event::Happened(happening) => self.add_to_timeline(happening),
             Event::Fields(texts) => Rc::make_mut(&mut self.fields).extend(texts),
             Event::Identities(texts) => Rc::make_mut(&mut self.identities).0.extend(texts.0),

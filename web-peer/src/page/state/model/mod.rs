@@ -4,6 +4,7 @@ mod actions;
 mod corpus;
 mod counts;
 mod events;
+mod hidden;
 
 pub use actions::Action;
 pub use corpus::{Corpus, ListedTable};
@@ -50,6 +51,8 @@ pub struct Model {
     pub documents: Rc<BTreeMap<DocumentId, Rc<Document>>>,
     /// Stored lists of lemmas or frequencies.
     pub word_lists: BTreeMap<DocumentId, Rc<Document>>,
+    /// The texts and jobs that this page's link does not see.
+    pub hidden: Rc<hidden::Hidden>,
     /// The names of texts deleted while this page was open.
     pub deleted: BTreeMap<DocumentId, String>,
     /// The texts that this tab is deleting.
@@ -255,9 +258,15 @@ impl Model {
     pub fn is_class(&self) -> bool {
         let texts = self.texts();
         let by = |text: &Document| text.by.as_ref().map(|by| by.id);
+        let is_small = texts.iter().map(|text| text.bytes).sum::<u64>() <= CLASS_BYTES_MAX;
+        // A view-only link sees the texts of a class as one.
+        if address::hides_texts() && self.kept_as.is_some() {
+            return is_small && !texts.is_empty();
+        }
+
         let [first, _, ..] = &texts[..] else { return false };
         first.expires_at.is_none()
-            && texts.iter().map(|text| text.bytes).sum::<u64>() <= CLASS_BYTES_MAX
+            && is_small
             && (!self.labels().is_empty() || texts.iter().any(|text| by(text) != by(first)))
     }
 

@@ -56,7 +56,7 @@ impl Tab {
             Tab::Keywords => may_read || model.number_of_texts() > 1 && model.may_count(),
             Tab::Variety => !is_pupil,
             Tab::Table(index) => may_read || !TABLES[*index].quotes_texts,
-            Tab::Rows => !model.tables().is_empty(),
+            Tab::Rows => may_read && !model.tables().is_empty(),
             Tab::Saved => has_saved,
         };
         let first =
