@@ -12,6 +12,20 @@ use catalogue::Identity;
 /// What a link is told in place of the names of damaged texts.
 const INCOMPLETE: &str = "Parts of some texts cannot be read.";
 
+/// A text with fewer words is short.
+const LONG_WORDS_MIN: u64 = 1000;
+
+/// A text of this size is long in any script. Words are counted by their spaces, which some scripts lack, and not at all in raw uploads.
+const LONG_BYTES: u64 = 50_000;
+
+/// Whether a view-only link sees a single text on its own, with its name and fields. It sees all others only together.
+pub fn stands_alone(text: &Document, identity: Option<&Identity>) -> bool {
+    let is_answer = identity.is_some_and(|identity| identity.hand_in.is_some() || identity.table.is_some());
+    let words = text.origin.as_ref().and_then(|origin| origin.words_by_space).unwrap_or(0);
+    let is_long = words >= LONG_WORDS_MIN || text.bytes >= LONG_BYTES;
+    is_long && !is_answer
+}
+
 /// What a client may see of a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sight {

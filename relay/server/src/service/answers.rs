@@ -2,6 +2,7 @@
 
 use super::{ServiceResult, if_found};
 use crate::driver::NodeHandle;
+use crate::long_work;
 use api::{SAVED_FIGURES, SAVED_SUMMARIES, SharedAnswer};
 use base::ids::DocumentId;
 use node::api::Consistency;
@@ -13,6 +14,8 @@ use std::sync::Arc;
 #[derive(Deserialize)]
 struct Summary {
     title: String,
+    /// The number of its texts.
+    texts: usize,
     #[serde(default)]
     is_shared: bool,
 }
@@ -28,7 +31,7 @@ struct Figures {
 impl NodeHandle {
     /// `None` unless a manager has shared the answer, and readers see all its texts.
     pub(crate) async fn shared_answer(&self, id: &str) -> ServiceResult<Option<SharedAnswer>> {
-        let Some(Summary { title, is_shared: true }) = self.saved(SAVED_SUMMARIES, id).await? else {
+        let Some(Summary { title, texts, is_shared: true }) = self.saved(SAVED_SUMMARIES, id).await? else {
             return Ok(None);
         };
         let Some(Figures { pictures, tables, versions }) = self.saved(SAVED_FIGURES, id).await? else {
@@ -36,8 +39,8 @@ impl NodeHandle {
         };
 
         let whole = self.whole_catalogue().await?;
-        let seen = crate::long_work::run(|| whole.clone().seen_with(Sight::Reader));
-        let are_seen = if versions.is_empty() {
+        let seen = long_work::run(|| whole.clone().seen_with(Sight::Reader));
+        let are_seen = if versions.is_empty() && texts > 0 {
             Arc::ptr_eq(&seen, &whole)
         } else {
             versions.iter().all(|(text, _)| seen.text_or_table(*text).is_some())

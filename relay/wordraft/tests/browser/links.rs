@@ -61,7 +61,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     let text = room.post("documents?name=roses", "a rose is a rose").await.unwrap().ok().json();
     room.post_json("jobs", &json!({"documents": [text["id"]]})).await.unwrap().ok();
     watching.until("document.querySelector('#total-words')?.textContent == '5'", TIMEOUT).await;
-    assert_eq!(watching.text("#documents .name").await, "roses");
+    assert_eq!(watching.text("#documents .name").await, "Short texts");
     // But for those that only look.
     let controls = "[...document.querySelectorAll('main button, main input')]
         .filter(it => it.checkVisibility() && !it.closest('.search, #filter, .tabs, #most-frequent, .name'))";

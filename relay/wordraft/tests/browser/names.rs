@@ -46,9 +46,10 @@ async fn the_teacher_sees_the_whole_class_and_who_wrote_what() {
     hand_in("Bruno", "sol monte ").await.close().await;
     for tab in [&teacher, &viewer] {
         see(tab, "#total-words", "60").await;
-        see(tab, ".asked", "3 texts").await;
         see(tab, ".ranking", "monte").await;
     }
+    see(&teacher, ".asked", "3 texts").await;
+    see(&viewer, ".asked", "Short texts").await;
     teacher.has_no_barriers("class").await;
 
     teacher.type_into("#phrase", "sol").await;
@@ -78,9 +79,10 @@ async fn the_teacher_sees_the_whole_class_and_who_wrote_what() {
     ana.click("#paste").await;
     ana.has_no_barriers("rename").await;
     ana.type_into(".rename input", "La playa\u{e007}").await;
-    for tab in [&ana, &teacher, &viewer] {
+    for tab in [&ana, &teacher] {
         see(tab, "#documents .name", "La playa").await;
     }
+    assert_eq!(viewer.text("#documents .name").await, "Short texts");
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }

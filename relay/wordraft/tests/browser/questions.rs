@@ -226,7 +226,7 @@ async fn a_view_only_link_shows_figures_and_neither_lines_nor_phrases() {
     assert_eq!(watching.run("return document.body.innerText.includes('old ship')").await, json!(false));
 
     asked(&watching, "sea").await;
-    watching.until("document.querySelector('#dispersion')?.innerText.includes('voyage')", TIMEOUT).await;
+    watching.until("document.querySelector('#dispersion')?.innerText.includes('Short texts')", TIMEOUT).await;
     let text =
         "return document.querySelector('#concordance, #collocates, #dispersion td button, #dispersion svg')";
     assert_eq!(watching.run(text).await, json!(null));

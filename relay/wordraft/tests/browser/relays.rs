@@ -48,7 +48,7 @@ async fn a_page_keeps_working_when_its_machine_is_dead() {
     tab.click("#to-cluster").await;
     tab.element("#members").await;
     tab.screenshot("moved-cluster").await;
-    machines[2].room().post("documents?name=shore", "the sea").await.unwrap().ok();
+    machines[2].room().post("documents?name=shore", "the sea ".repeat(500)).await.unwrap().ok();
     viewer.until("document.querySelector('#documents').innerText.includes('shore')", TIMEOUT).await;
 
     browser.opened_by(tab.click("#moved a")).await.joined().await;

@@ -61,6 +61,9 @@ async fn copy_link(tab: &Tab) -> [String; 2] {
     tab.click("#export > summary").await;
     tab.click(".share > button").await;
     let promise = tab.text(".share > small").await;
+    if promise.contains("as it is now") {
+        tab.element(".share > [role=status]").await;
+    }
     tab.click("#export > summary").await;
     [tab.run("return copied").await.as_str().unwrap().to_owned(), promise]
 }
@@ -111,7 +114,8 @@ async fn lesson(relays: &mut [Machine]) {
         .await;
     teacher.type_into("#phrase", "playa\u{e007}").await;
     teacher.element("#concordance").await;
-    let [lines, _] = copy_link(&teacher).await;
+    let [figures, _] = copy_link(&teacher).await;
+    let lines = format!("{}&?word=playa", invitations(&teacher).await[2]);
     drop(browser);
 
     relays.iter_mut().for_each(|relay| relay.process().kill());
@@ -122,6 +126,9 @@ async fn lesson(relays: &mut [Machine]) {
     machine::leader(relays).await;
     let browser = Browser::start().await;
     says(&browser.open(&words).await, ".answers", "playa").await;
+    let viewer = browser.open(&figures).await;
+    says(&viewer, "#saved", "playa").await;
+    assert!(!viewer.text("body").await.contains("playa tiene"), "a shared answer has no quotations");
     let colleague = browser.open(&lines).await;
     for (number, name) in PUPILS.iter().enumerate() {
         says(&colleague, "#concordance", &format!("tiene {number} olas")).await;
@@ -179,19 +186,20 @@ async fn every_link_that_the_page_copies_allows_what_it_says_and_only_in_its_roo
     let pupil = browser.open(&links[0]).await;
     pupil.until("document.querySelector('#documents') && !document.querySelector('#invite')", TIMEOUT).await;
 
+    // The texts are short, so a view-only link can ask only for their word list. The other figures are saved for it.
     let views = [
-        ("words", 1),
-        ("context", 2),
-        ("read", 2),
-        ("trend", 1),
-        ("keywords", 1),
-        ("phrases", 2),
-        ("variety", 1),
-        ("frequencies", 1),
+        ("words", 1, false),
+        ("context", 1, true),
+        ("read", 2, false),
+        ("trend", 1, true),
+        ("keywords", 1, true),
+        ("phrases", 1, true),
+        ("variety", 1, true),
+        ("frequencies", 1, true),
     ];
     let result = "const it = document.querySelector('.answers'); return it?.querySelector('table, svg, article') && !it.querySelector('.warning, progress') && (it.querySelector('h2')?.textContent ?? 'untitled')";
     teacher.type_into("#phrase", "herring\u{e007}").await;
-    for (view, expected) in views {
+    for (view, expected, is_saved) in views {
         teacher.click(&format!("#tab-{view}")).await;
         teacher.until(&format!("(() => {{ {result} }})()"), TIMEOUT).await;
         let ([link, promise], heading) = (copy_link(&teacher).await, teacher.run(result).await);
@@ -202,7 +210,12 @@ async fn every_link_that_the_page_copies_allows_what_it_says_and_only_in_its_roo
         );
         assert!(promise.contains("expires on"), "{promise}");
         let colleague = browser.open(&link).await;
-        colleague.until(&format!("(() => {{ {result} }})() == {heading}"), TIMEOUT).await;
+        assert_eq!(link.contains("answer="), is_saved, "{view}");
+        if is_saved {
+            colleague.element("#saved article :is(img, table)").await;
+        } else {
+            colleague.until(&format!("(() => {{ {result} }})() == {heading}"), TIMEOUT).await;
+        }
         assert_eq!(rights(&copy_link(&colleague).await[0]).await, expected);
         colleague.close().await;
     }

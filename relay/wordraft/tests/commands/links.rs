@@ -62,9 +62,10 @@ async fn a_view_only_link_reads_and_changes_nothing() {
     let path = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();
     std::fs::write(path("secret"), "open sesame").unwrap();
     std::fs::write(path("text"), "one two two").unwrap();
+    std::fs::write(path("kept"), "three four").unwrap();
     let relay = TestRelay::start_with(1, &["--secret-file", &path("secret")]).await;
     let link = format!("{}#open%20sesame", relay.link());
-    works(&link, &["count", &path("text")]);
+    works(&link, &["count", "--keep", &path("kept")]);
     let jobs: Value = serde_json::from_str(&works(&link, &["jobs", "ls", "--json"])).unwrap();
     let job = jobs["jobs"][0]["id"].as_str().unwrap();
 

@@ -29,6 +29,7 @@ mod local_network;
 mod locks;
 mod lost_relay;
 mod lost_texts;
+mod markers;
 mod memcached;
 mod memcached_failover;
 mod memory;

@@ -3,15 +3,10 @@
 use base::ids::{DocumentId, Hash};
 use catalogue::Identity;
 use node::identities::Identities;
+use node::sight::stands_alone;
 use node::state_machine::{BlockRef, Body, Document};
 use rows::ROW_END;
 use std::collections::BTreeMap;
-
-/// A text with fewer words is short.
-const LONG_WORDS_MIN: u64 = 1000;
-
-/// A text of this size is long in any script. Words are counted by their spaces, which some scripts and all raw uploads lack.
-const LONG_BYTES: u64 = 50_000;
 
 /// What the texts of a pool have in common.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -23,17 +18,10 @@ enum Bond {
 }
 
 impl Bond {
-    fn of(text: &Document, identity: Option<&Identity>) -> Option<Bond> {
-        if let Some(hand_in) = identity.and_then(|identity| identity.hand_in) {
-            return Some(Bond::Round(hand_in.round));
-        }
-        if let Some(table) = identity.and_then(|identity| identity.table.as_ref()) {
-            return Some(Bond::Table(table.label.to_string()));
-        }
-
-        let words = text.origin.as_ref().and_then(|origin| origin.words_by_space).unwrap_or(0);
-        let is_long = words >= LONG_WORDS_MIN || text.bytes >= LONG_BYTES;
-        (!is_long).then_some(Bond::Short)
+    fn of(identity: Option<&Identity>) -> Bond {
+        let round = identity.and_then(|identity| identity.hand_in).map(|hand_in| Bond::Round(hand_in.round));
+        let table = || Some(Bond::Table(identity?.table.as_ref()?.label.to_string()));
+        round.or_else(table).unwrap_or(Bond::Short)
     }
 
     /// A pool keeps its id when its texts change, so that links to it last.
@@ -79,9 +67,11 @@ impl Pools {
         let mut alone = Vec::new();
         let mut pools = Pools::default();
         for text in texts {
-            match Bond::of(&text, identities.0.get(&text.id)) {
-                Some(bond) => pools.add(&bond, text),
-                None => alone.push(text),
+            let identity = identities.0.get(&text.id);
+            if stands_alone(&text, identity) {
+                alone.push(text);
+            } else {
+                pools.add(&Bond::of(identity), text);
             }
         }
         (alone, pools)

@@ -9,6 +9,7 @@ use super::own_answers::ANSWERS_SCRIPT;
 use super::upload::{StoredText, Taken};
 use crate::client::Client;
 use crate::page::browser::address;
+use crate::page::browser::address::permission;
 use crate::page::browser::lifecycle::Listener;
 use crate::page::browser::reading::{Files, Found, InputFile, Plain, ReadText, Reading};
 use base::ids::DocumentId;
@@ -374,10 +375,7 @@ pub(super) async fn start_worker(controller: &Controller, client: &Client) -> Re
     let worker = Files::start_script(ANSWERS_SCRIPT, &controller.build_notice()).await?;
     let channel = MessageChannel::new().map_err(|thrown| text_of(&thrown))?;
     client.attach(channel.port1());
-    worker.send(
-        &ToAnswers::Attach(crate::page::browser::address::permission()),
-        Attachment::Port(channel.port2()),
-    );
+    worker.send(&ToAnswers::Attach(permission()), Attachment::Port(channel.port2()));
     Ok(worker)
 }
 

@@ -31,6 +31,9 @@ const TREND: &str = "trend";
 const ROWS: &str = "rows";
 const SAVED: &str = "saved";
 
+/// The parameter that has the id of a shared answer.
+const ANSWER: &str = "answer";
+
 /// The parameter that has the filter.
 const TEXTS: &str = NAMES[4];
 
@@ -91,6 +94,10 @@ pub enum Question {
     /// The saved answers. The filter only passes through.
     Saved {
         texts: String,
+    },
+    /// The saved answer that a link was made for.
+    Shared {
+        id: String,
     },
     /// Each names texts in the same way, or a count; `b` is all others if it is empty, and can be a frequency list.
     Comparison {
@@ -199,6 +206,8 @@ impl Question {
                 at: at.and_then(|at| at.parse().ok()).unwrap_or(0),
                 phrase: phrase.unwrap_or_default(),
             });
+        } else if let Some(id) = get(ANSWER) {
+            return Some(Question::Shared { id });
         } else if let Some(by) = get(KEYWORDS) {
             return Some(Question::Keywords { by, texts });
         } else if let Some(index) =
@@ -265,6 +274,7 @@ impl Question {
             Question::WordList { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
             Question::Rows { texts: of } => parameters(&[(show, ROWS), (texts, of)]),
             Question::Saved { texts: of } => parameters(&[(show, SAVED), (texts, of)]),
+            Question::Shared { id } => parameters(&[(ANSWER, id)]),
             Question::Comparison { a, b } => parameters(&[(typical, a), (beside, b)]),
         };
         let mut all = [&[question], settings, &[parameters(&[(MODE, mode.as_str())])]].concat();
@@ -299,7 +309,7 @@ impl Question {
             | Question::Rows { texts }
             | Question::Saved { texts }
             | Question::WordList { texts } => Some(texts),
-            Question::Comparison { .. } | Question::Read { .. } => None,
+            Question::Comparison { .. } | Question::Read { .. } | Question::Shared { .. } => None,
         }
     }
 
@@ -340,7 +350,7 @@ impl Question {
             | Question::Rows { texts }
             | Question::Saved { texts }
             | Question::WordList { texts } => others.clone_into(texts),
-            Question::Comparison { .. } | Question::Read { .. } => {}
+            Question::Comparison { .. } | Question::Read { .. } | Question::Shared { .. } => {}
         }
         (question != *self).then_some(question)
     }

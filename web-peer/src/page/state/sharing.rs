@@ -60,7 +60,7 @@ pub fn promise(pass: Option<&Pass>) -> String {
     };
     let may = match invitation.permission() {
         Permission::View => {
-            "see this room’s results and the titles and authors of its texts, but can’t read or change them"
+            "see this room’s results and the titles and authors of its long texts, but can’t read or change them"
         }
         Permission::Read => "read all texts in this room, but can’t change anything",
         Permission::Contribute => {

@@ -14,6 +14,8 @@ pub struct Props {
     pub what: &'static str,
     #[prop_or("Copy")]
     pub label: &'static str,
+    #[prop_or_default]
+    pub on_copy: Callback<()>,
 }
 
 #[component]
@@ -44,7 +46,9 @@ pub fn CopyButton(props: &Props) -> Html {
     let onclick = {
         let text = props.text.clone();
         let copied = copied.clone();
+        let on_copy = props.on_copy.clone();
         Callback::from(move |_: MouseEvent| {
+            on_copy.emit(());
             let text = text.clone();
             let copied = copied.clone();
             spawn_local(async move { copied.set(Some(copy(&text).await)) });

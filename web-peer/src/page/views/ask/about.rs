@@ -204,7 +204,7 @@ fn describe(question: &Question) -> String {
         Question::WordList { .. } => "frequent words".to_owned(),
         Question::Comparison { .. } => "keywords".to_owned(),
         Question::Rows { .. } => "rows".to_owned(),
-        Question::Saved { .. } => "saved answers".to_owned(),
+        Question::Saved { .. } | Question::Shared { .. } => "saved answers".to_owned(),
     }
 }
 

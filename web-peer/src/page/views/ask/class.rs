@@ -31,7 +31,13 @@ pub fn use_asking_again(model: &Model) {
     let controller = use_controller();
     let revision = use_revision(model);
     let is_stale = |asked: &Question| {
-        !matches!(asked, Question::WordList { .. } | Question::Read { .. } | Question::Saved { .. })
+        !matches!(
+            asked,
+            Question::WordList { .. }
+                | Question::Read { .. }
+                | Question::Saved { .. }
+                | Question::Shared { .. }
+        )
     };
     let stale = model.asked.clone().filter(|asked| is_stale(asked) && revision > 0 && model.is_project());
     use_effect_with(revision, move |_| _ = stale.map(|asked| controller.open(Some(asked))));

@@ -164,24 +164,39 @@ pub fn Ask(props: &ModelProps) -> Html {
         None => Question::WordList { texts: counted.clone() },
     });
     let warnings = use_reducer(Warnings::default);
-    let has_figures =
-        !matches!(model.asked, Some(Question::Read { .. } | Question::Rows { .. } | Question::Saved { .. }));
+    let has_figures = !matches!(
+        model.asked,
+        Some(
+            Question::Read { .. } | Question::Rows { .. } | Question::Saved { .. } | Question::Shared { .. }
+        )
+    );
     let query = shared.query(counted_in, &settings);
     let options = html! {
         if model.asked.as_ref().is_none_or(is_analysed) {
             <Controls model={model.clone()} />
         }
     };
+    let is_savable = has_figures && address::is_for_manager();
+    let answer = is_savable.then(|| saved::Answer {
+        model: model.clone(),
+        title,
+        query,
+        selection,
+        selected,
+        citation: citation.clone(),
+        requests,
+        fingerprints,
+    });
     let share = html! {
         <div id="save">
             <Popover id="export" label="Share">
                 // Others could not open a link to the static site.
                 if !crate::site::is_site() {
-                    <share::Share model={model.clone()} question={shared} mode={counted_in} {settings} />
+                    <share::Share model={model.clone()} question={shared} mode={counted_in} {settings} answer={answer.clone()} />
                 }
                 <export::Menu ..about />
-                if has_figures && address::is_for_manager() {
-                    <SaveForm model={model.clone()} {title} {query} {selection} {selected} citation={citation.clone()} {requests} {fingerprints} />
+                if let Some(answer) = answer {
+                    <SaveForm ..answer />
                 }
             </Popover>
         </div>
@@ -261,7 +276,8 @@ fn is_analysed(question: &Question) -> bool {
         Question::Phrases { .. }
         | Question::Variety { .. }
         | Question::Rows { .. }
-        | Question::Saved { .. } => false,
+        | Question::Saved { .. }
+        | Question::Shared { .. } => false,
         Question::Table { index, .. } => TABLES[*index].signature.analysis.contains(&"forms"),
         _ => true,
     }
@@ -327,6 +343,7 @@ fn Answers(props: &AnswersProps) -> Html {
         && !Chosen::read(&texts, &fields).clauses().is_empty();
     match question.clone() {
         Question::Saved { .. } => html! { <saved::SavedList model={model.clone()} /> },
+        Question::Shared { id } => html! { <saved::SharedAnswer {id} /> },
         _ if is_empty => {
             html! { <p class="hint">{ "No text passes this filter. Widen it, or choose Clear." }</p> }
         }

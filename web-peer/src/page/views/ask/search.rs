@@ -168,7 +168,8 @@ pub fn Search(props: &Props) -> Html {
         let (id, label) = tab.names();
         html! { <button id={format!("tab-{id}")} aria-current={is_current.then_some("true")} onclick={open}>{ label }</button> }
     };
-    let offered = Tab::offered(model, saved > 0 || matches!(current, Question::Saved { .. }));
+    let offered =
+        Tab::offered(model, saved > 0 || matches!(current, Question::Saved { .. } | Question::Shared { .. }));
     let (rare, usual): (Vec<Tab>, Vec<Tab>) = offered.into_iter().partition(|tab| tab.is_rare());
     let rare_current = Some(Tab::of(&current)).filter(|tab| tab.is_rare());
     let oninput = {

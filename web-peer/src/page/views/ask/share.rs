@@ -1,14 +1,17 @@
-//! *Copy link*: the weakest link that shows the result.
+//! *Copy link*: the weakest link that shows the result. A manager saves what a view-only link could not ask for.
 
 use super::TABLES;
 use super::about::use_selection;
+use super::saved::{Answer, SavingLink};
 use crate::page::browser::address;
 use crate::page::state::analysis::use_analysis;
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, Question};
 use crate::page::state::room;
+use crate::page::state::rows::Selected;
 use crate::page::state::sharing::{promise, use_addresses, use_passes};
 use crate::page::widgets::copyable::CopyButton;
+use node::sight::{Sight, stands_alone};
 use node::wire::invitation::Permission;
 use words::Mode;
 use yew::prelude::*;
@@ -22,14 +25,16 @@ pub struct Props {
     pub question: Question,
     pub mode: Mode,
     pub settings: Vec<String>,
+    /// Set if this page can save the answer.
+    pub answer: Option<Answer>,
 }
 
 #[component]
-pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
+pub fn Share(Props { model, question, mode, settings, answer }: &Props) -> Html {
     let addresses = use_addresses(model);
     let passes = use_passes(model, DAYS);
     let analysis = use_analysis();
-    let selected = use_selection(model, question.texts().unwrap_or_default()).len();
+    let selection = use_selection(model, question.texts().unwrap_or_default());
     let query = Some(question.query(*mode, settings)).filter(|query| query.len() <= api::PATH_BYTES_MAX);
     let (Some(address), Some(passes), Some(query)) = (addresses.first(), passes, query) else {
         return Html::default();
@@ -43,9 +48,16 @@ pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
     let reveals = !matches!(mode.current(), Mode::Words | Mode::Unicode)
         || analysis.regex
         || analysis.lemmas.is_some()
-        || reveals_texts(model, question, selected);
-    let pass = passes.at_most(if reveals { Permission::Read } else { Permission::View });
+        || reveals_texts(model, question, selection.len())
+        || selection.ids.as_ref().is_some_and(|texts| looks_into_pools(model, question, texts));
+    let is_private = selection.ids.as_ref().is_some_and(|texts| has_private_texts(model, texts));
+    let answer = answer.clone().filter(|_| reveals || is_private);
+
+    let pass = passes.at_most(if reveals && answer.is_none() { Permission::Read } else { Permission::View });
     let mut remark = promise(pass.as_ref());
+    if is_private {
+        remark.push_str(" It shows no hand-in before you reveal it, no earlier version, and no file that was only counted.");
+    }
     if pass.is_some()
         && !reveals
         && model.kept_as.is_none()
@@ -59,12 +71,31 @@ pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
     if address.is_of_this_machine() {
         remark.push_str(" It works only on this computer.");
     }
+
+    if let Some(answer) = answer {
+        return html! { <SavingLink {answer} address={address.clone()} {pass} {remark} /> };
+    }
     html! {
         <div class="share">
             <CopyButton text={address.link_to(&query, pass.as_ref())} what="link to this result" label="Copy link" />
             <small>{ remark }</small>
         </div>
     }
+}
+
+/// Whether a view-only link would get another answer, because it sees some of these texts only together with others.
+fn looks_into_pools(model: &Model, question: &Question, texts: &Selected) -> bool {
+    let is_pooled =
+        |id| model.documents.get(id).is_some_and(|it| !stands_alone(it, model.identities.0.get(id)));
+    let is_of_all_words = matches!(question, Question::WordList { texts } if texts.is_empty());
+    let is_live = is_of_all_words || matches!(question, Question::Shared { .. });
+    !is_live && (!texts.tables.is_empty() || texts.singles.iter().any(is_pooled))
+}
+
+fn has_private_texts(model: &Model, texts: &Selected) -> bool {
+    let ids = texts.singles.iter().chain(texts.tables.iter().map(|table| &table.id));
+    let mut texts = ids.filter_map(|id| model.documents.get(id));
+    texts.any(|text| !Sight::Reader.has(text, model.identities.0.get(&text.id)))
 }
 
 /// Whether the relay refuses this answer to a view-only link.
@@ -74,7 +105,7 @@ fn reveals_texts(model: &Model, question: &Question, selected: usize) -> bool {
             true
         }
         Question::Saved { .. } => true,
-        Question::WordList { .. } | Question::Variety { .. } => false,
+        Question::WordList { .. } | Question::Variety { .. } | Question::Shared { .. } => false,
         Question::Trend { words, by, .. } => selected == 1 || by == BY_PART || may_have_phrases(words),
         Question::Keywords { by, .. } => selected == 1 || by == BY_PART,
         Question::Table { index, values, .. } => {

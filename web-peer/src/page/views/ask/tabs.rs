@@ -41,7 +41,7 @@ impl Tab {
             Question::Variety { .. } => Tab::Variety,
             Question::Table { index, .. } => Tab::Table(*index),
             Question::Rows { .. } => Tab::Rows,
-            Question::Saved { .. } => Tab::Saved,
+            Question::Saved { .. } | Question::Shared { .. } => Tab::Saved,
         }
     }
 

@@ -1,6 +1,7 @@
 //! The end of a voter's log. An entry says what it holds, which the page reads from its own node's log.
 
 use super::short;
+use crate::page::browser::address::is_for_manager;
 use crate::page::browser::format::{self, count, plural};
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::Model;
@@ -124,6 +125,14 @@ fn command(model: &Model, logged: &Command) -> String {
     let member = |action: &str, node: &NodeId| format!("{action} {}", model.name_of(*node));
     let texts = |number: usize| plural(number as u64, "text", "texts");
     match logged {
+        // The text may be a hand-in that is not revealed, or somebody's temporary one.
+        Command::AddDocument { .. } | Command::AddText { .. } | Command::Commit { .. }
+            if !is_for_manager() =>
+        {
+            "Add or change a text".to_owned()
+        }
+        Command::RenameDocument { .. } if !is_for_manager() => "Rename a text".to_owned(),
+        Command::For { command: inner, .. } if !is_for_manager() => command(model, inner),
         Command::For { client, command: inner } => format!("{} (by {})", command(model, inner), client.name),
         Command::AddDocument { name, .. } | Command::AddText { name, .. } => format!("Add {name}"),
         Command::Commit { uploaded, .. } => match uploaded.as_deref() {

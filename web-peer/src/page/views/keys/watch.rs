@@ -1,5 +1,6 @@
 //! A live copy of the names and versions of keys: a list, then a watch from the version of that list.
 
+use crate::page::browser::address::is_for_manager;
 use crate::page::browser::format::shorten;
 use crate::page::state::controller::{Controller, describe};
 use base::limits;
@@ -118,14 +119,18 @@ async fn follow(
     let listed =
         controller.ask(Request::ListKeys { query, consistency: Consistency::Stale }).await.transpose()?;
     let Some(Reply::Keys { keys, next, version: mut after }) = listed else { return Ok(()) };
-    store.keys = keys.into_iter().map(|key| (key.key, key.version)).collect();
+
+    // A saved answer may be about texts that this link does not see.
+    let is_seen = |key: &Key| is_for_manager() || !api::is_saved_answer(key.as_str());
+    store.keys =
+        keys.into_iter().filter(|view| is_seen(&view.key)).map(|key| (key.key, key.version)).collect();
     (store.has_more, store.is_loaded, store.trouble) = (next.is_some(), true, None);
     loop {
         shown.set(store.clone());
         TimeoutFuture::new(PAUSE_MS).await;
         match controller.ask(Request::WatchKeys { prefix: prefix.to_owned(), after: Some(after) }).await {
             Some(Ok(Reply::KeyEvents { events, next })) => {
-                events.into_iter().for_each(|event| store.apply(event));
+                events.into_iter().filter(|event| is_seen(&event.key)).for_each(|event| store.apply(event));
                 after = next;
             }
             Some(Err(error)) if error.code == ErrorCode::Timeout => {}

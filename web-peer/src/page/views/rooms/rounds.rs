@@ -112,27 +112,11 @@ pub fn Rounds(Props { model, origin }: &Props) -> Html {
                 <button id="open-round" class="primary">{ "Open the round" }</button>
                 { work.problem() }
             </form>
-            { exposure(model) }
             if !rounds.is_empty() {
                 <h3>{ "Earlier rounds" }</h3>
                 <ul>{ for rounds.iter().map(entry) }</ul>
             }
         </div>
-    }
-}
-
-/// A round hides texts only from those who have nothing but its link.
-fn exposure(model: &Model) -> Html {
-    if RoomAddress::here().is_ok_and(|place| place.pass().is_none()) {
-        return warning("This relay has no secret, so everyone who can reach it can read the hand-ins.");
-    }
-    let members = model.cluster.iter().flat_map(|view| &view.members);
-    let has_others = members.filter(|it| it.kind == Kind::Tab).any(|it| it.online && !model.is_me(it.node));
-    let text = "Whoever has another link to this room, or its ordinary join code, can read hand-ins at once. If pupils have those, use a new room.";
-    if has_others {
-        warning(text)
-    } else {
-        html! { <p><small>{ text }</small></p> }
     }
 }
 

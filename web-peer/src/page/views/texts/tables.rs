@@ -68,7 +68,7 @@ pub fn TableEntry(Props { model, table }: &Props) -> Html {
     let notes = incomplete.map(sentences::incomplete).chain(notes.cloned());
     html! {
         <>
-            <button class="name" translate="no" onclick={act(|it, model, table| it.open(Some(Question::Rows { texts: selection(model, table) })))}>{ &title }</button>
+            <button class="name" translate="no" disabled={address::hides_texts()} onclick={act(|it, model, table| it.open(Some(Question::Rows { texts: selection(model, table) })))}>{ &title }</button>
             <p class="quiet">{ size }<bdi>{ column }</bdi></p>
             { for notes.map(|note| html! { <p class="quiet note">{ note }</p> }) }
             <span class="actions">

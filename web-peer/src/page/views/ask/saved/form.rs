@@ -40,7 +40,7 @@ pub struct Props {
 }
 
 #[derive(Clone, PartialEq)]
-enum Stage {
+pub(super) enum Stage {
     Asking,
     Saving,
     Saved,
@@ -99,10 +99,6 @@ pub fn SaveForm(props: &Props) -> Html {
         return html! { <p>{ format!("This room has {SAVED_MAX} saved answers. Delete some first.") }</p> };
     }
     let is_ready = !offered.is_empty() && props.selected.is_some();
-    let charts = offered.iter().filter_map(|offer| match offer {
-        Offered::Picture { chart, .. } => Some(html! { <div>{ chart.clone() }</div> }),
-        _ => None,
-    });
     let show = controller
         .on_click(move |controller| controller.open(Some(Question::Saved { texts: filter.clone() })));
     let show = show.reform(|event: MouseEvent| {
@@ -123,12 +119,21 @@ pub fn SaveForm(props: &Props) -> Html {
             if let Stage::Failed(why) = &*stage {
                 { warning(&format!("The answer is not saved: {why}.")) }
             }
-            <div hidden=true ref={frame}>{ for charts }</div>
+            <div hidden=true ref={frame}>{ charts(&offered) }</div>
         </form>
     }
 }
 
-fn summary(props: &Props, title: String) -> Summary {
+/// The drawings of the pictures, from which [`figures`] makes their files.
+pub(super) fn charts(offered: &[Offered]) -> Html {
+    let charts = offered.iter().filter_map(|offer| match offer {
+        Offered::Picture { chart, .. } => Some(html! { <div>{ chart.clone() }</div> }),
+        _ => None,
+    });
+    charts.collect()
+}
+
+pub(super) fn summary(props: &Props, title: String) -> Summary {
     let now = js_sys::Date::now() as u64;
     let selected = props.selected.clone().unwrap_or_default();
 
@@ -136,7 +141,7 @@ fn summary(props: &Props, title: String) -> Summary {
     let current = fingerprint(&props.model, &selected);
     let outdated = props.fingerprints.iter().find(|of_answer| **of_answer != current).cloned();
     Summary {
-        id: format!("{now:014}-{:04x}", (js_sys::Math::random() * 65536.0) as u16),
+        id: store::new_id(),
         title,
         saved_at: Time::from_millis(now),
         by: props.model.me.as_ref().map(|me| me.name.clone()).unwrap_or_default(),
@@ -144,11 +149,12 @@ fn summary(props: &Props, title: String) -> Summary {
         selection: props.selection.clone(),
         texts: selected.len(),
         fingerprint: outdated.unwrap_or(current),
+        is_shared: false,
     }
 }
 
 /// `frame` has the drawings of the pictures.
-async fn figures(props: Props, offered: Vec<Offered>, frame: NodeRef) -> Figures {
+pub(super) async fn figures(props: Props, offered: Vec<Offered>, frame: NodeRef) -> Figures {
     let room = RoomAddress::here()
         .ok()
         .filter(|_| !is_site())

@@ -2,9 +2,11 @@
 
 mod command;
 mod form;
+mod shared;
 mod store;
 
-pub use form::SaveForm;
+pub use form::{Props as Answer, SaveForm};
+pub use shared::{SavingLink, SharedAnswer};
 
 use super::about::{fingerprint, names_of, use_selected};
 use super::excerpt::Excerpt;
@@ -53,9 +55,14 @@ pub fn use_saved() -> SavedAnswers {
 pub fn use_saved_answers(model: &Model) -> SavedAnswers {
     let controller = use_controller();
     let listed = use_state_eq(|| Ok(Rc::default()));
+    let texts = use_mut_ref(|| model.documents.clone());
+    texts.replace(model.documents.clone());
     let reload = use_callback(listed.setter(), move |(), listed| {
         let listed = listed.clone();
-        controller.spawn(async move |controller| listed.set(store::list(&controller).await.map(Rc::new)));
+        let texts = texts.borrow().clone();
+        controller.spawn(async move |controller| {
+            listed.set(store::list(&controller, &|text| texts.contains_key(&text)).await.map(Rc::new));
+        });
     });
 
     let is_open = matches!(model.asked, Some(Question::Saved { .. }));
@@ -166,17 +173,9 @@ struct ContentProps {
 
 #[component]
 fn Content(ContentProps { model, figures, now }: &ContentProps) -> Html {
-    // An image runs no script, whoever has written the key.
-    let picture = |[title, svg]: &[String; 2]| {
-        html! { <img alt={title.clone()} src={format!("data:image/svg+xml,{}", js_sys::encode_uri_component(svg))} /> }
-    };
     let is_main = figures.pictures.is_empty();
     let tables = use_memo(figures.clone(), |figures| {
-        let table = |(name, sheet): &(String, bridge::files::OwnedSheet)| {
-            let view = tabular::view(&tables::Sheet { name: "figures", ..sheet.clone().take() });
-            html! { <details open={is_main}><summary><bdi>{ capitalised(name) }</bdi></summary>{ view }</details> }
-        };
-        figures.tables.iter().map(table).collect::<Html>()
+        figures.tables.iter().map(|it| table(it, is_main)).collect::<Html>()
     });
 
     let quotation = |Quotation { text, hit }: &Quotation| {
@@ -215,6 +214,16 @@ fn Content(ContentProps { model, figures, now }: &ContentProps) -> Html {
             <div class="commands">{ for figures.commands.iter().map(|command| html! { <Copyable text={command.clone()} what="command" /> }) }</div>
         </div>
     }
+}
+
+/// An image runs no script, whoever has written the key.
+fn picture([title, svg]: &[String; 2]) -> Html {
+    html! { <img alt={title.clone()} src={format!("data:image/svg+xml,{}", js_sys::encode_uri_component(svg))} /> }
+}
+
+fn table((name, sheet): &(String, bridge::files::OwnedSheet), is_open: bool) -> Html {
+    let view = tabular::view(&tables::Sheet { name: "figures", ..sheet.clone().take() });
+    html! { <details open={is_open}><summary><bdi>{ capitalised(name) }</bdi></summary>{ view }</details> }
 }
 
 /// Names the texts that differ. An edited text has a new id, and its old name.

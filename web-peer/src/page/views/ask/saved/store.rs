@@ -1,7 +1,9 @@
 //! Saved answers are keys of the room, so they are replicated and backed up. They hold no passage of a text, only where it is.
 
+use crate::page::browser::address::is_for_manager;
 use crate::page::state::controller::{Controller, describe};
 use crate::page::widgets::export::Quotation;
+use api::{SAVED_FIGURES as FIGURES, SAVED_SUMMARIES as SUMMARIES};
 use base::ids::DocumentId;
 use base::limits;
 use base::time::Time;
@@ -10,10 +12,6 @@ use node::api::{Consistency, KeyQuery, Reply, Request};
 use node::state_machine::{Condition, Key, KeyChange, KeyOperation};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-
-/// The list reads all summaries, and the figures of one answer when it is opened.
-const SUMMARIES: &str = "wordraft/answers/";
-const FIGURES: &str = "wordraft/figures/";
 
 pub const SAVED_MAX: usize = 200;
 
@@ -30,6 +28,18 @@ pub struct Summary {
     pub selection: String,
     pub texts: usize,
     pub fingerprint: String,
+    /// Whether any link to the room shows it to those who know its id.
+    #[serde(default)]
+    pub is_shared: bool,
+}
+
+/// Later ids sort later, and none can be guessed.
+pub fn new_id() -> String {
+    let mut bytes = [0; 16];
+    let crypto =
+        web_sys::window().and_then(|it| it.crypto().ok()).expect("every browser has it, even without TLS");
+    crypto.get_random_values_with_u8_array(&mut bytes).expect("these are few bytes");
+    format!("{:014}-{}", js_sys::Date::now() as u64, base::digits::hex(&bytes))
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -64,8 +74,11 @@ fn parsed<T: DeserializeOwned>(value: Option<&[u8]>) -> Option<T> {
     serde_json::from_str(str::from_utf8(value?).ok()?).ok()
 }
 
-/// The latest comes first.
-pub async fn list(controller: &Controller) -> Result<Vec<Summary>, String> {
+/// The answers that the page's link sees, the latest first. It `sees` a text or a table by its id.
+pub async fn list(
+    controller: &Controller,
+    sees: &dyn Fn(DocumentId) -> bool,
+) -> Result<Vec<Summary>, String> {
     let query = KeyQuery {
         prefix: SUMMARIES.to_owned(),
         after: None,
@@ -74,7 +87,20 @@ pub async fn list(controller: &Controller) -> Result<Vec<Summary>, String> {
     };
     let reply = ask(controller, Request::ListKeys { query, consistency: Consistency::Linearizable }).await?;
     let Reply::Keys { keys, .. } = reply else { return Ok(Vec::new()) };
-    Ok(keys.iter().rev().filter_map(|key| parsed(key.value.as_deref())).collect())
+    let all = keys.iter().rev().filter_map(|key| parsed::<Summary>(key.value.as_deref()));
+    if is_for_manager() {
+        return Ok(all.collect());
+    }
+
+    // An answer that does not name its texts may be about hidden ones.
+    let mut seen = Vec::new();
+    for summary in all {
+        let texts = figures(controller, &summary.id).await.unwrap_or_default().versions;
+        if !texts.is_empty() && texts.iter().all(|(text, _)| sees(*text)) {
+            seen.push(summary);
+        }
+    }
+    Ok(seen)
 }
 
 pub async fn figures(controller: &Controller, id: &str) -> Result<Figures, String> {
