@@ -3,11 +3,10 @@
 use super::failure::Failure;
 use super::link::Link;
 use super::output::Output;
-use api::client::{Body, Broken, HeaderMap, HeaderName, Outgoing, StatusCode, Timeouts, Transport};
+use api::client::{Body, Broken, HeaderMap, Outgoing, StatusCode, Timeouts, Transport};
 use base::time::{Duration, Time};
 use bytes::Bytes;
 use node::wire::host::{HOST_HEADER, is_loopback};
-use node::wire::invitation::Permission;
 use server::http::NAME_HEADER;
 use server::person;
 use std::error::Error;

@@ -84,6 +84,35 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_classmate_who_has_joined_the_room_sees_a_hand_in_only_once_it_is_revealed() {
+    let [relay] = start_all([Machine::local()]).await;
+    let browser = Browser::start().await;
+    let teacher = new_room(&browser, &relay).await;
+    teacher.joined().await;
+    teacher.click("#invite > summary").await;
+    teacher.click("#hand-ins").await;
+    teacher.type_into("#round-name", "Week 1\u{e007}").await;
+    teacher.element("#code").await;
+    let pupil = browser.open(&scanned(&teacher, 0).await).await;
+    pupil.type_into("#pupil-name", "Zzana").await;
+    hand_in(&pupil, "We swam in the sea.").await;
+
+    let room = teacher.run("return location.pathname.split('/')[2]").await;
+    let link = relay.link().replace("lobby", room.as_str().unwrap());
+    testkit::wordraft(&["documents", "add", "--name", "notes", "-", "--relay", &link], b"A rose")
+        .await
+        .output();
+    let invitation = testkit::wordraft(&["link", "--contribute", "--relay", &link], b"").await.output();
+    let classmate = browser.open(invitation.lines().next().unwrap()).await;
+    shows(&classmate, "#documents", "notes").await;
+    assert!(!classmate.text("body").await.contains("Zzana"));
+
+    teacher.click("#reveal-round").await;
+    shows(&classmate, "#documents", "Zzana").await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_pupil_whose_name_was_corrected_replaces_her_text_and_another_name_is_announced() {
     let [relay] = start_all([Machine::local()]).await;
     let browser = Browser::start().await;

@@ -56,6 +56,7 @@ impl Model {
 
         self.common = set_of(self.jobs.values().filter(|job| job.is_common()).map(|job| job.id));
         self.sort_out(&ids);
+        self.sort_out_jobs();
         self.is_loaded = true;
         self.note_change();
     }

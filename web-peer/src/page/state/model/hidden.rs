@@ -62,13 +62,20 @@ impl Model {
         Some(Vec::from_iter(text))
     }
 
-    /// Sets these texts aside or brings them back, and then the jobs.
+    /// Sets these texts aside or brings them back. The jobs follow if that has changed anything, or if there are no such texts.
     pub(super) fn sort_out(&mut self, texts: &[DocumentId]) {
         let Some(sight) = self.sight() else { return };
+        let mut affects_jobs = texts.is_empty();
         for id in texts {
-            self.sort_out_text(*id, sight);
+            affects_jobs |= self.sort_out_text(*id, sight);
         }
+        if affects_jobs {
+            self.sort_out_jobs();
+        }
+    }
 
+    pub(super) fn sort_out_jobs(&mut self) {
+        let Some(sight) = self.sight() else { return };
         let mut all = std::mem::take(&mut self.jobs);
         all.extend(std::mem::take(&mut Rc::make_mut(&mut self.hidden).jobs));
         for (id, job) in all {
@@ -79,12 +86,13 @@ impl Model {
         }
     }
 
-    fn sort_out_text(&mut self, id: DocumentId, sight: Sight) {
+    /// Returns whether the text has moved, or was deleted.
+    fn sort_out_text(&mut self, id: DocumentId, sight: Sight) -> bool {
         let known = self.documents.get(&id).or(self.word_lists.get(&id)).or(self.hidden.texts.get(&id));
-        let Some(text) = known.cloned() else { return };
+        let Some(text) = known.cloned() else { return true };
         let is_seen = sight.has(&text, self.identities.0.get(&id));
         if is_seen != self.hidden.texts.contains_key(&id) {
-            return;
+            return false;
         }
 
         let shown =
@@ -93,5 +101,6 @@ impl Model {
         let (from, to) = if is_seen { (hidden, shown) } else { (shown, hidden) };
         from.remove(&id);
         to.insert(id, text);
+        true
     }
 }

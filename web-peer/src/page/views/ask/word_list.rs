@@ -4,6 +4,7 @@ use super::class::use_revision;
 use super::figures::{formulas, shown, without};
 use super::keywords::has_short_essays;
 use super::phrases::use_texts;
+use crate::page::browser::address;
 use crate::page::browser::format::{count, plural, rate};
 use crate::page::charts::ranking::{Entry, Ranking, use_ranking};
 use crate::page::state::controller::use_controller;
@@ -63,7 +64,7 @@ pub fn WordList(props: &Props) -> Html {
     let awaits_count = job.is_some() || !model.has_tables();
     let job = done.get().filter(|_| awaits_count).and_then(|id| model.jobs.get(&id)).or(job);
 
-    let all = job.filter(|_| texts.is_empty() && model.follows_texts()).map(|job| {
+    let all = job.filter(|_| texts.is_empty() && model.follows_texts() && !address::hides_texts()).map(|job| {
         html! { <span class="among">{ format!(" · {}", plural(Selected::of_ids(model, &job.documents).len() as u64, "text", "texts")) }</span> }
     });
     // The word list of rows comes from no count.

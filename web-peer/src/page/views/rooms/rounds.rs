@@ -1,7 +1,7 @@
 //! Hand-ins as a teacher sees them: the rounds of the room, and the code and ticks of one for the projector.
 
 use super::use_work;
-use crate::page::browser::address::{self, RoomAddress};
+use crate::page::browser::address::{self};
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::format::plural;
 use crate::page::browser::http::{call, use_revised};
@@ -14,7 +14,6 @@ use crate::page::widgets::qr::qr_code;
 use api::{JoinCode, NewRound, ROUND_FIELD, RoundChange, RoundList, RoundState, RoundView, WriterList};
 use gloo_timers::callback::Timeout;
 use node::authorship::author_in;
-use node::wire::session::Kind;
 use web_sys::{Element, HtmlDialogElement};
 use yew::prelude::*;
 
