@@ -176,13 +176,16 @@ impl ClusterWatch {
             let view = tokio::select! {
                 event = next_event(&self.access.node, &mut self.events) => match event {
                     Ok(event) => {
-                        for seen in self.seen.translate(event).await {
+                        for seen in self.seen.translate(event, &self.events).await {
                             self.unsent.extend(self.rows.translate(seen).await);
                         }
                         None
                     }
                     // A fresh view of the cluster replaces the missed events.
-                    Err(RecvError::Lagged(_)) => self.access.node.cluster().await.ok(),
+                    Err(RecvError::Lagged(_)) => {
+                        self.seen.note_lag();
+                        self.access.node.cluster().await.ok()
+                    }
                     Err(RecvError::Closed) => return None,
                 },
                 _ = self.check.tick() => match self.current_relays() == self.relays && self.current_rooms() == self.rooms {
@@ -295,7 +298,7 @@ impl PageWatch {
         while self.unsent.is_empty() && Instant::now() < deadline {
             match timeout_at(deadline, next_event(&self.node, &mut self.events)).await {
                 Ok(Err(_) | Ok(Event::Fatal(_))) => return None,
-                Ok(Ok(event)) => self.unsent = self.seen.translate(event).await,
+                Ok(Ok(event)) => self.unsent = self.seen.translate(event, &self.events).await,
                 Err(_) => break,
             }
         }

@@ -11,10 +11,14 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 use stored::Catalogue;
-use tokio::time::timeout;
+use tokio::sync::broadcast::Receiver;
+use tokio::time::{Instant, sleep_until, timeout};
 
 /// Reading the texts needs a leader, and a stream must continue without one.
 const READ_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// A stream pauses for this many times as long as it has read, so that it does not slow a large upload down.
+const PAUSE_FACTOR: u32 = 3;
 
 /// The texts and jobs that a client knows of.
 #[derive(Default)]
@@ -51,6 +55,9 @@ pub(crate) struct SeenEvents {
     removed: BTreeSet<DocumentId>,
     /// Whether the last attempt to read the room has failed.
     is_stale: bool,
+    /// The number of waiting events that are older than the last read, and so need no other.
+    covered: usize,
+    pauses_until: Instant,
 }
 
 impl SeenEvents {
@@ -58,7 +65,7 @@ impl SeenEvents {
     pub async fn of_changes(node: NodeHandle) -> SeenEvents {
         let mut events = SeenEvents::new(node);
         if events.node.sight() != Sight::Manager {
-            events.catch_up().await;
+            events.read().await;
         }
         events
     }
@@ -75,26 +82,47 @@ impl SeenEvents {
     }
 
     fn new(node: NodeHandle) -> SeenEvents {
-        SeenEvents { node, known: Known::default(), removed: BTreeSet::new(), is_stale: false }
+        SeenEvents {
+            node,
+            known: Known::default(),
+            removed: BTreeSet::new(),
+            is_stale: false,
+            covered: 0,
+            pauses_until: Instant::now(),
+        }
     }
 
-    /// What the client is sent in place of an event.
-    pub async fn translate(&mut self, event: Event) -> VecDeque<Event> {
+    /// Call it when events were dropped.
+    pub fn note_lag(&mut self) {
+        self.covered = 0;
+        self.is_stale = true;
+    }
+
+    /// What the client is sent in place of an event. Every event of `later` must be translated too.
+    pub async fn translate(&mut self, event: Event, later: &Receiver<Event>) -> VecDeque<Event> {
         let sight = self.node.sight();
         if sight == Sight::Manager {
             return [event].into();
         }
 
+        let is_covered = self.covered > 0;
+        self.covered = self.covered.saturating_sub(1);
         match event {
             Event::DocumentAdded(_)
             | Event::DocumentRemoved(_)
             | Event::Fields(_)
             | Event::Identities(_)
             | Event::Job(_)
-            | Event::JobForgotten(_) => self.catch_up().await,
+            | Event::JobForgotten(_) => {
+                if is_covered {
+                    VecDeque::new()
+                } else {
+                    self.catch_up(later).await
+                }
+            }
             Event::Cluster(view) => {
                 let can_catch_up = self.is_stale && view.quorum.healthy;
-                let mut events = if can_catch_up { self.catch_up().await } else { VecDeque::new() };
+                let mut events = if can_catch_up { self.catch_up(later).await } else { VecDeque::new() };
                 events.push_back(Event::Cluster(Box::new(sight.cluster(*view))));
                 events
             }
@@ -107,7 +135,18 @@ impl SeenEvents {
         }
     }
 
-    async fn catch_up(&mut self) -> VecDeque<Event> {
+    async fn catch_up(&mut self, later: &Receiver<Event>) -> VecDeque<Event> {
+        sleep_until(self.pauses_until).await;
+        self.covered = later.len();
+
+        let begun = Instant::now();
+        let events = self.read().await;
+        self.pauses_until = Instant::now() + (begun.elapsed() * PAUSE_FACTOR).min(READ_TIMEOUT);
+        events
+    }
+
+    /// Reads the room again, and returns what has changed for the client.
+    async fn read(&mut self) -> VecDeque<Event> {
         let read = timeout(self.node.timeout_scale.of(READ_TIMEOUT), Known::read(&self.node)).await;
         let Ok(Ok(known)) = read else {
             self.is_stale = true;
