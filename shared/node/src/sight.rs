@@ -1,4 +1,4 @@
-//! Who sees which text. See `docs/access.md#who-sees-what`.
+//! The rules for which texts a client sees. See `docs/access.md#who-sees-what`.
 //!
 //! These rules are about one text or job at a time, so that a page can follow events with them. `stored::Catalogue::seen_with` applies
 //! them to a whole room.
@@ -9,7 +9,7 @@ use crate::wire::invitation::Permission;
 use base::ids::{DocumentId, NodeId};
 use catalogue::Identity;
 
-/// What a link is told in place of the names of damaged texts.
+/// The message that replaces the names of damaged texts.
 const INCOMPLETE: &str = "Parts of some texts cannot be read.";
 
 /// A text with fewer words is short.

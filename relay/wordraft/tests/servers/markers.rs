@@ -297,7 +297,7 @@ async fn no_route_shows_a_link_what_is_hidden_from_it() {
 async fn read_to_the_last_text(mut stream: reqwest::Response) -> Vec<u8> {
     let mut bytes = Vec::new();
     while !String::from_utf8_lossy(&bytes).contains(LAST_TEXT) {
-        let piece = tokio::time::timeout(TIMEOUT, stream.chunk()).await.expect("the stream goes on");
+        let piece = tokio::time::timeout(TIMEOUT, stream.chunk()).await.expect("the stream continues");
         bytes.extend(piece.unwrap().expect("the stream stays open"));
     }
     bytes
