@@ -282,7 +282,8 @@ fn serve(
         OwnUser::NeedsNoSecret => Audience::ThisMachine(secrets.token()),
         OwnUser::FindsSecret | OwnUser::NeedsSecret => Audience::Anyone,
     };
-    let admission = Arc::new(Admission { audience, public_url, hub: Some(hub.clone()), revoked: hub.revoked_links() });
+    let admission =
+        Arc::new(Admission { audience, public_url, hub: Some(hub.clone()), revoked: hub.revoked_links() });
     let authority = certificates.as_ref().and_then(Certificates::authority);
     let issuer = authority.map(|authority| http::certificate::router(authority, secrets.clone()));
     let sockets = crate::socket::router(hub.clone(), mesh.rooms.clone());

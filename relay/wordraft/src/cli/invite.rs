@@ -101,7 +101,8 @@ async fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Res
         Some(Pass::Secret(_)) | None if is_unrestricted && !is_kept(link).await? => Ok(given.cloned()),
         Some(Pass::Secret(secret)) => {
             let lineage = Lineage::root(LinkId(random_bytes()));
-            let invitation = Invitation::issue(&RoomToken::member(secret), link.room(), permission, until, lineage);
+            let invitation =
+                Invitation::issue(&RoomToken::member(secret), link.room(), permission, until, lineage);
             Ok(Some(Pass::Invitation(invitation)))
         }
         Some(Pass::Invitation(own)) if own.permission() == Permission::Manage => {

@@ -1,5 +1,6 @@
 //! A live copy of the names and versions of keys: a list, then a watch from the version of that list.
 
+use crate::page::browser::address::is_for_manager;
 use crate::page::browser::format::shorten;
 use crate::page::state::controller::{Controller, describe};
 use base::limits;
@@ -86,7 +87,8 @@ impl Store {
     }
 
     fn replace_keys(&mut self, keys: Vec<KeyView>, has_more: bool) {
-        self.keys = keys.into_iter().map(|key| (key.key, key.version)).collect();
+        self.keys =
+            keys.into_iter().filter(|view| is_seen(&view.key)).map(|key| (key.key, key.version)).collect();
         self.has_more = has_more;
         self.is_loaded = true;
         self.trouble = None;
@@ -98,6 +100,11 @@ impl Store {
             }
         }
     }
+}
+
+/// A saved answer may be about texts that this link does not see.
+fn is_seen(key: &Key) -> bool {
+    is_for_manager() || !api::is_saved_answer(key.as_str())
 }
 
 fn preview(value: &[u8]) -> String {
@@ -169,7 +176,7 @@ async fn follow(
         TimeoutFuture::new(PAUSE_MS).await;
         match controller.ask(Request::WatchKeys { prefix: prefix.to_owned(), after: Some(after) }).await {
             Some(Ok(Reply::KeyEvents { events, next })) => {
-                events.into_iter().for_each(|event| store.apply(event));
+                events.into_iter().filter(|event| is_seen(&event.key)).for_each(|event| store.apply(event));
                 after = next;
             }
             Some(Err(error)) if error.code == ErrorCode::Timeout => {}

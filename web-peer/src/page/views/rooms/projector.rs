@@ -41,7 +41,7 @@ pub fn Projector(Props { model, origin, opens }: &Props) -> Html {
     let is_asked_for = *opens || *work.ended > 1;
     let (door, action) = match answer.as_deref() {
         Some(Ok(JoinCode { code: Some(_), .. })) if !is_asked_for => {
-            let door = html! { <div><p>{ "The door is open. Those who enter its code can read all texts, also hand-ins." }</p></div> };
+            let door = html! { <div><p>{ "The door is open. Those who enter its code can read the room’s texts." }</p></div> };
             (door, Some(("Show the code", "GET")))
         }
         Some(Ok(JoinCode { code: Some(code), until: Some(until) })) => {

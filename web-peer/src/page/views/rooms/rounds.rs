@@ -14,7 +14,6 @@ use crate::page::widgets::qr::qr_code;
 use api::{JoinCode, NewRound, ROUND_FIELD, RoundChange, RoundList, RoundState, RoundView, WriterList};
 use gloo_timers::callback::Timeout;
 use node::authorship::author_in;
-use node::wire::session::Kind;
 use web_sys::{Element, HtmlDialogElement};
 use yew::prelude::*;
 
@@ -112,24 +111,11 @@ pub fn Rounds(Props { model, origin }: &Props) -> Html {
                 <button id="open-round" class="primary">{ "Open the round" }</button>
                 { work.problem() }
             </form>
-            { exposure(model) }
             if !rounds.is_empty() {
                 <h3>{ "Earlier rounds" }</h3>
                 <ul>{ for rounds.iter().map(entry) }</ul>
             }
         </div>
-    }
-}
-
-/// A round hides texts only from those who have nothing but its link.
-fn exposure(model: &Model) -> Html {
-    let members = model.cluster.iter().flat_map(|view| &view.members);
-    let has_others = members.filter(|it| it.kind == Kind::Tab).any(|it| it.online && !model.is_me(it.node));
-    let text = "Whoever has another link to this room, or its ordinary join code, can read hand-ins at once. If pupils have those, use a new room.";
-    if has_others {
-        warning(text)
-    } else {
-        html! { <p><small>{ text }</small></p> }
     }
 }
 
