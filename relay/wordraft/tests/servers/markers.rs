@@ -1,11 +1,12 @@
 //! Each kind of hidden data has a marker. No route of the OpenAPI description shows one to a link that must not see it.
 
+use crate::kept_rooms::files_with;
 use crate::kit::{TIMEOUT, TestRelay};
 use node::wire::identity::RoomToken;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use testkit::{Answer, Http};
+use testkit::{Answer, Http, TestNode};
 
 const SECRET: &str = "open-sesame-1001";
 
@@ -102,10 +103,10 @@ impl Room {
         Room { relay, manager, links }
     }
 
-    async fn hand_in(&self, round: u32, pupil: &str, title: &str, text: &'static str) -> Value {
+    async fn hand_in(&self, round: u32, pupil: &str, title: &str, text: &str) -> Value {
         let path = format!("api/v1/rooms/lobby/rounds/{round}/texts?title={title}");
         let request = self.manager.request(Method::POST, &path).header("wordraft-client", pupil);
-        let request = request.header("wordraft-client-key", "the key of a phone").body(text);
+        let request = request.header("wordraft-client-key", "the key of a phone").body(text.to_owned());
         Answer::of(request).await.unwrap().ok().json()["own"]["id"].take()
     }
 
@@ -374,4 +375,50 @@ async fn a_hand_in_and_its_shared_answer_appear_when_the_round_is_revealed_but_n
     assert!(found.contains("zzessay") && !found.contains("zzdraft"), "{found}");
     let answer = viewer.get("answers/1").await.ok().text();
     assert!(answer.contains("zzsaved") && !answer.contains("zztitle"), "{answer}");
+}
+
+#[tokio::test]
+async fn a_contributors_node_neither_receives_nor_stores_private_texts() {
+    let room = Room::start().await;
+    let manager = &room.manager;
+    let invitations = manager.get("invitations").await.ok().json();
+    let link = format!(
+        "{}/r/lobby#{}",
+        room.relay.address().origin,
+        invitations["invitations"][2].as_str().unwrap()
+    );
+    let received = tempfile::tempdir().unwrap();
+    let recording = received.path().join("guest.recording");
+    let mut guest = TestNode::start_with(&link, "guest", &["--record", recording.to_str().unwrap()]);
+
+    // Every member's log has the most and the least frequent words of a count, so a marker is neither.
+    let frequent = String::from_iter((0..2_000).map(|number| format!("w{} ", number / 2)));
+    let text_with = |marker: &str| format!("a {frequent}{marker}");
+    manager.post("rounds", r#"{"name":"First"}"#).await;
+    room.hand_in(1, "Ana", "Home", &text_with("zzdraft")).await;
+    room.hand_in(1, "Ana", "Home", &text_with("zzessay")).await;
+    manager.post("count?name=exam", &text_with("zzcounted")).await;
+    let table = format!("id,other,text\nzzrowname,zztemporarycell,{}\n", text_with("zztemporaryrow"));
+    manager.post("documents?name=marks.csv&column=text&rows=true&keep=false", &table).await;
+    let [private, _] = room.count().await;
+    let shared = manager.post("documents?name=novel", &text_with("zzshared")).await;
+
+    // A verified count needs a second member, and there is only the guest.
+    let verify = async |text: &str| {
+        let job = manager.post("jobs", &json!({"documents": [text], "verify": 2}).to_string()).await;
+        job["id"].as_str().unwrap().to_owned()
+    };
+    for text in &private {
+        verify(text).await;
+    }
+    let job = verify(shared["id"].as_str().unwrap()).await;
+    manager.get(&format!("jobs/{job}/events")).await.ok();
+    guest.stop().await;
+
+    for place in [received.path(), guest.data()] {
+        assert!(!files_with(place, "zzshared").is_empty(), "{place:?}");
+        for marker in ["zzdraft", "zzessay", "zzcounted", "zzrowname", "zztemporarycell", "zztemporaryrow"] {
+            assert_eq!(files_with(place, marker), [], "{marker}");
+        }
+    }
 }
