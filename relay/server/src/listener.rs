@@ -19,7 +19,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use node::wire::lineage::Validity;
 use relay::broker::Caller;
-use relay::os::{self, set_low_latency};
+use relay::os::set_low_latency;
 use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;

@@ -101,6 +101,14 @@ pub struct LinkHolder {
     pub name: String,
 }
 
+/// Those who have joined a room by an invitation that still works, whether or not they are members now.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct GuestList {
+    /// By name.
+    pub guests: Vec<LinkHolder>,
+}
+
 impl MemberLink {
     /// Says who else loses access if the member called `name` is removed, unless no other member does.
     pub fn warning(&self, name: &str) -> Option<String> {

@@ -3,6 +3,7 @@
 use base::ids::DocumentId;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
+use session::lineage::Lineage;
 use std::fmt;
 
 /// The field that has the name of a text's round.
@@ -115,6 +116,8 @@ pub struct HandInToken {
     pub round: u32,
     /// When it expires, in seconds since 1970, or 0.
     pub until: u64,
+    /// That of the invitation which has asked for the token. Revoking it ends the token too.
+    pub lineage: Lineage,
     /// Proves that a relay has made the rest.
     pub tag: String,
 }
@@ -122,16 +125,18 @@ pub struct HandInToken {
 const TOKEN_PREFIX: &str = "hand-in.";
 
 impl HandInToken {
-    /// Reads `hand-in.ROOM.ROUND.UNTIL.TAG`.
+    /// Reads `hand-in.ROOM.ROUND.UNTIL.TAG`, in which `-LINEAGE` may follow the time.
     pub fn parse(text: &str) -> Option<HandInToken> {
         let (rest, tag) = text.strip_prefix(TOKEN_PREFIX)?.rsplit_once('.')?;
         let (rest, until) = rest.rsplit_once('.')?;
+        let (until, lineage) = until.split_once('-').unwrap_or((until, ""));
         let (room, round) = rest.rsplit_once('.')?;
         let room: base::ids::RoomName = room.parse().ok()?;
         Some(HandInToken {
             room: room.to_string(),
             round: round.parse().ok()?,
             until: until.parse().ok()?,
+            lineage: Lineage::from_text(lineage)?,
             tag: tag.to_owned(),
         })
     }
@@ -139,6 +144,8 @@ impl HandInToken {
 
 impl fmt::Display for HandInToken {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{TOKEN_PREFIX}{}.{}.{}.{}", self.room, self.round, self.until, self.tag)
+        let HandInToken { room, round, until, lineage, tag } = self;
+        let dash = if lineage.is_empty() { "" } else { "-" };
+        write!(f, "{TOKEN_PREFIX}{room}.{round}.{until}{dash}{lineage}.{tag}")
     }
 }

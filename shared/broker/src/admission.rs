@@ -87,7 +87,7 @@ impl Broker {
         self.offer_revoked(name, &profile, &link);
         // The other relays learn of the invitation before the member, so that each of them can remove it.
         if let Some(invitation) = invitation {
-            self.note_guest(name, node, invitation);
+            self.note_guest(name, node, &profile.name, invitation);
         }
 
         let follows = follows.is_some();

@@ -80,13 +80,13 @@ impl Broker {
         self.links(name).is_some_and(|links| links.is_revoked(link.lineage))
     }
 
-    pub(crate) fn note_guest(&mut self, name: &RoomName, node: NodeId, link: Validity) {
+    pub(crate) fn note_guest(&mut self, name: &RoomName, node: NodeId, guest: &str, link: Validity) {
         // The invitation may have expired since the driver checked it.
         self.links_checked_until = None;
 
         let now = self.now;
-        if self.links(name).and_then(|links| links.link_of(node)) != Some(link) {
-            self.change_links(name, |links| links.note_guest(node, link, now));
+        if !self.links(name).is_some_and(|links| links.knows_guest(node, guest, link)) {
+            self.change_links(name, |links| links.note_guest(node, guest, link, now));
         }
     }
 

@@ -228,7 +228,7 @@ pub(super) fn too_few_to_verify(wanted: usize, here: usize) -> RequestError {
     failure(
         ErrorCode::Conflict,
         format!("{wanted} members must count each part of the text, but only {here} are available"),
-        "start more nodes, or use a smaller number for --verify",
+        "start more nodes, or use a smaller number for --verify. Contributors verify only texts that you --keep",
     )
 }
 

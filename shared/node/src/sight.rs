@@ -56,7 +56,7 @@ impl Sight {
         }
 
         let is_earlier = identity.is_some_and(|identity| identity.replaced_by.is_some());
-        let is_temporary = text.expires_at.is_some();
+        let is_temporary = text.expires_at.is_some() && !text.is_sample();
         let is_private = is_earlier || is_temporary;
         !is_private || self.has_private(text.by.as_ref())
     }

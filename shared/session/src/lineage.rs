@@ -68,7 +68,8 @@ impl Lineage {
         self.0[0].is_none()
     }
 
-    pub(super) fn from_text(mut text: &str) -> Option<Lineage> {
+    /// Reads what [`fmt::Display`] writes.
+    pub fn from_text(mut text: &str) -> Option<Lineage> {
         let mut lineage = Lineage::default();
         while !text.is_empty() {
             let (id, rest) = text.split_at_checked(ID_CHARACTERS)?;

@@ -77,6 +77,17 @@ impl Catalogue {
         Ok(TableSummary { tables, fields, documents, fingerprint })
     }
 
+    /// The fingerprint of what a selection has of these texts and tables.
+    pub fn fingerprint_within(&self, which: &str, texts: &[DocumentId]) -> ServiceResult<String> {
+        let mut chosen = self.choose(which, Stored::Once)?;
+        chosen.texts.retain(|text| texts.contains(&text.id));
+        for (slot, is_chosen) in (0..).zip(&mut chosen.rows) {
+            let table = &self.tables.stored[self.tables.rows.table_of(slot)];
+            *is_chosen = *is_chosen && texts.contains(&table.text.id);
+        }
+        Ok(self.selected(chosen, Mode::default()).label())
+    }
+
     fn shares(&self, selected: &[bool]) -> Vec<TableShare> {
         let mut shares = Vec::new();
         for (stored, source) in self.tables.stored.iter().zip(self.tables.rows.tables()) {

@@ -193,7 +193,11 @@ impl Selected {
     /// What a cursor of their word list names in place of a job.
     pub fn key(&self) -> JobId {
         let mut parts = format!("{:?}", self.mode).into_bytes();
-        parts.extend(self.documents.iter().flat_map(|text| *text.id.as_bytes()));
+        for text in &self.documents {
+            // The text that stands for several keeps its id when they change.
+            parts.extend(text.id.as_bytes());
+            parts.extend(text.blocks.iter().flat_map(|block| *block.hash.as_bytes()));
+        }
         parts.extend(self.tables.rows.digest(&|slot| self.rows[slot]).as_bytes());
         let hash = Hash::of(&parts);
         JobId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))

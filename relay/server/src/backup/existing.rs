@@ -20,6 +20,8 @@ pub enum Existing {
 pub enum ReasonToKeep {
     #[error("it is the backup of another cluster")]
     OtherCluster,
+    #[error("it has later changes, which the cluster has lost")]
+    LaterState,
     #[error("it has the room {0}, which the relay has lost")]
     LostRoom(RoomName),
     #[error("it cannot be read as a backup of this cluster")]
@@ -52,6 +54,9 @@ impl Existing {
         };
         if earlier.cluster != new.cluster {
             return Some(ReasonToKeep::OtherCluster);
+        }
+        if earlier.index > new.index {
+            return Some(ReasonToKeep::LaterState);
         }
 
         let is_known = |room: &RoomName| {
@@ -94,6 +99,14 @@ mod tests {
         assert_eq!(existing(&start), Existing::Unreadable);
         assert_eq!(existing(b"id,text"), Existing::OtherFile);
         assert_eq!(existing(b""), Existing::Nothing);
+    }
+
+    #[test]
+    fn a_folder_from_an_older_disk_does_not_replace_a_later_backup() {
+        let at = |index| Manifest { index: raft::Index::new(index), ..with_rooms(&[]) };
+        let earlier = Existing::Backup(Box::new(at(7)));
+        assert_eq!(earlier.reason_to_keep(&at(6)), Some(ReasonToKeep::LaterState));
+        assert_eq!(earlier.reason_to_keep(&at(7)), None);
     }
 
     #[test]

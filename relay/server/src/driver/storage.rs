@@ -5,7 +5,6 @@ use super::disk::DiskMeter;
 use super::readers::Readers;
 use super::runner::Completion;
 use base::ids::ClusterId;
-use base::limits;
 use bytes::Bytes;
 use node::storage::{BlockStore, CopyOnWrite, IndexFile, LogStore, StorageError};
 use node::wire::identity::Identity;

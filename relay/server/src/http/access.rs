@@ -122,9 +122,17 @@ impl Access {
 
     /// Whether its questions may start the counts that they need. In a kept room, a link to a result has to outlast the next text.
     pub async fn may_count(&self, mode: Mode) -> bool {
-        let is_allowed = self.may_read() || self.is_kept_room && matches!(mode, Mode::Words | Mode::Unicode);
+        let is_allowed = self.may_read()
+            || matches!(mode, Mode::Words | Mode::Unicode)
+                && (self.is_kept_room || self.has_private_round().await);
         self.permission >= Permission::Contribute
             || is_allowed && self.node.limit_implicit_counts().await.is_ok()
+    }
+
+    /// A manager's count then includes hand-ins, so it is of no use to a viewer.
+    async fn has_private_round(&self) -> bool {
+        let rounds = self.node.rounds().await.unwrap_or_default();
+        rounds.iter().any(|round| round.state != catalogue::RoundState::Revealed)
     }
 
     /// Whether the client may see passages.

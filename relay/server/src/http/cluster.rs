@@ -186,12 +186,12 @@ pub async fn set_policy(
     }
 
     let blocks = policy == Some(MemberPolicy::Blocked);
-    if blocks && state.hub.is_none() && state.token.is_some() {
+    if blocks && state.hub.is_none() {
         check_has_secret(&access, node).await?;
     }
     access.node.set_policy(node, policy).await?;
     if blocks && let Some(hub) = &state.hub {
-        revocation::revoke_link_of(hub, &access.room, node).await?;
+        revocation::revoke_links_of(hub, &access.room, node).await?;
     }
     Ok(StatusCode::NO_CONTENT)
 }

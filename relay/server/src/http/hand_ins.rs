@@ -64,6 +64,9 @@ impl FromRequestParts<Shared> for Pupil {
                 let needs_no_proof = access::is_own_user(&parts.extensions) && !has_proof(given);
                 let secret = state.token.as_ref().filter(|_| !needs_no_proof);
                 check_token(secret, given, &room, path_parameter(parts, 1).await?)?;
+                if state.revoked_links().include(given.lineage) {
+                    return Err(super::revocation::LinkEnd::Revoked.into());
+                }
                 access::check_room(state, &room).await?;
             }
             None => _ = Permit::from_request_parts(parts, state).await?,
@@ -107,7 +110,7 @@ fn check_token(
 ) -> ApiResult<()> {
     // The time that it takes to compare hashes says nothing about the tokens.
     let hash = |token: &HandInToken| Hash::of(token.to_string().as_bytes());
-    if hash(given) != hash(&token(secret, room, round, key_in(given), given.until)) {
+    if hash(given) != hash(&token(secret, room, round, key_in(given), given.until, given.lineage)) {
         return Err(wrong_link());
     }
     if (1..=os::now().as_millis() / 1000).contains(&given.until) {

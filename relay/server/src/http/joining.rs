@@ -15,7 +15,7 @@ use axum::http::{Extensions, HeaderMap, header};
 use axum::response::IntoResponse;
 use base::ids::{Hash, RoomName};
 use base::time::Time;
-use node::wire::invitation::{Invitation, Permission};
+use node::wire::invitation::{Credential, Invitation, Permission};
 use node::wire::lineage::{Lineage, LinkId};
 use node::wire::minute::Minute;
 use relay::os;
@@ -41,7 +41,7 @@ pub(super) fn expiry(headers: &HeaderMap) -> Option<Time> {
 }
 
 /// The lineage of the link that asks.
-fn lineage(headers: &HeaderMap) -> Lineage {
+pub(super) fn lineage(headers: &HeaderMap) -> Lineage {
     validity(headers).map(|link| link.lineage).unwrap_or_default()
 }
 
@@ -57,7 +57,7 @@ pub(super) fn uncached(answer: impl Serialize) -> impl IntoResponse {
 /// Make invitations to this room
 ///
 /// One for each permission that the link has. Each is new, and can be revoked without the others. None lasts longer than the link,
-/// or opens another room.
+/// or opens another room. A contributor's invitation to contribute is that link itself.
 #[utoipa::path(
     get, path = "/invitations", tag = "rooms", operation_id = "list_invitations", params(Lifetime),
     responses((status = 200, body = InvitationList)),
@@ -72,12 +72,19 @@ pub async fn invitations(
     let wanted = days.map(|days| os::now() + Duration::from_hours(24 * u64::from(days.get())));
     let until = until.map(|seconds| Time::ZERO + Duration::from_secs(seconds.into()));
     let until = wanted.into_iter().chain(until).chain(expiry(&headers)).min().and_then(Minute::from_time);
-    let own = shown(&headers)?.permission();
+    let credential = shown(&headers)?;
+    let own = credential.permission();
     let permissions = Permission::BY_ACCESS.into_iter().filter(|permission| *permission <= own);
     let mut invitations = Vec::new();
     for permission in permissions {
-        let lineage = derived_from(lineage(&headers))?;
-        invitations.push(Invitation::issue(token, &room, permission, until, lineage).to_string());
+        let invitation = match &credential {
+            // With a derived link, a contributor could join as a member whose removal spares the original.
+            Credential::Invitation(invitation) if [own, permission] == [Permission::Contribute; 2] => {
+                invitation.clone()
+            }
+            _ => Invitation::issue(token, &room, permission, until, derived_from(lineage(&headers))?),
+        };
+        invitations.push(invitation.to_string());
     }
     Ok(uncached(InvitationList { invitations }))
 }

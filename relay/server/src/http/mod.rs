@@ -139,6 +139,7 @@ fn described(state: &AppState) -> Described {
         .of_room(View, routes!(joining::invitations))
         .of_room(Manage, routes!(revocation::revoke))
         .of_room(Manage, routes!(revocation::show_link))
+        .of_room(Manage, routes!(revocation::list_guests))
         .of_room(Manage, routes!(joining::code, joining::open, joining::close))
         .of_room(Manage, routes!(rounds::list, rounds::open))
         .of_room(Manage, routes!(rounds::change))

@@ -68,7 +68,7 @@ impl Admission {
     /// The request's origin, if its page may use this server: it sends a token, or may have come from another relay of this cluster.
     ///
     /// A relay has names that the others do not know, so where everyone needs a token, any origin counts. That is safe: a page needs the token
-    /// for everything, and browsers never add it themselves. Otherwise, only the ports of the relays on this machine count.
+    /// for everything, and browsers never add it themselves. Otherwise, only the addresses of the relays on this machine count.
     pub fn allowed_origin(&self, headers: &HeaderMap) -> Option<HeaderValue> {
         let origin = headers.get(header::ORIGIN)?;
         let asks_to_send_token = text(headers, header::ACCESS_CONTROL_REQUEST_HEADERS)
@@ -78,8 +78,12 @@ impl Admission {
         }
         let relays = self.hub.as_ref()?.addresses();
         let (_, host) = origin.to_str().ok()?.split_once("://")?;
-        let has_port = |relay: &String| relay.rsplit(':').next() == host.rsplit(':').next();
-        let is_allowed = |relay| self.needs_secret() || is_loopback(host) && has_port(relay);
+        // Another user can listen on the same port at another loopback address.
+        let is_at = |relay: &String| {
+            let port = relay.rsplit(':').next().unwrap_or_default();
+            relay.ends_with(&format!("//{host}")) || host.strip_prefix("localhost:") == Some(port)
+        };
+        let is_allowed = |relay| self.needs_secret() || is_loopback(host) && is_at(relay);
         relays.iter().any(is_allowed).then(|| origin.clone())
     }
 

@@ -5,7 +5,7 @@ use super::body::{Buffered, json};
 use super::error::{ApiError, ApiResult};
 use super::query::NoParameters;
 use super::{AppState, Shared};
-use api::{LinkHolder, MemberLink, Revocation};
+use api::{GuestList, LinkHolder, MemberLink, Revocation};
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::State;
@@ -13,8 +13,9 @@ use axum::http::{HeaderMap, StatusCode};
 use base::ids::{NodeId, RoomName};
 use base::limits;
 use node::wire::invitation::{Credential, Denial, Invitation};
-use node::wire::lineage::Validity;
+use node::wire::lineage::{LinkId, Validity};
 use node::wire::minute::Minute;
+use relay::broker::RoomLinks;
 use relay::broker::hub::{Hub, NotRevoked, RevokedLinks};
 use relay::os;
 use std::future::pending;
@@ -154,25 +155,47 @@ pub async fn show_link(
     State(state): State<Shared>,
     headers: HeaderMap,
 ) -> ApiResult<Json<MemberLink>> {
-    let found = hub(&state)?.with_broker(|broker| {
+    let own = validity(&headers).map(|own| own.lineage).unwrap_or_default();
+    let link = hub(&state)?.with_broker(|broker| {
         let links = broker.links(&access.room)?;
-        let link = links.link_of(node)?;
-        Some((link.id, links.holders(link.id).collect::<Vec<NodeId>>()))
-    });
-    let Some((id, holders)) = found else { return Ok(Json(MemberLink::default())) };
+        let ids: Vec<LinkId> = links.links_of(node).iter().map(|link| link.id).collect();
+        let holders: Vec<NodeId> = ids.iter().flat_map(|id| links.holders(*id)).collect();
 
-    let members = access.node.cluster().await?.members.into_iter();
-    let others = members.filter(|member| member.node != node && holders.contains(&member.node));
-    Ok(Json(MemberLink {
-        invited: true,
-        shared_with: others.map(|member| LinkHolder { node: member.node, name: member.name }).collect(),
-        ends_own_link: validity(&headers).is_some_and(|own| own.lineage.contains(id)),
-    }))
+        let mut shared_with = guests_in(links);
+        shared_with.retain(|guest| guest.node != node && holders.contains(&guest.node));
+        let ends_own_link = ids.iter().any(|id| own.contains(*id));
+        Some(MemberLink { invited: !ids.is_empty(), shared_with, ends_own_link })
+    });
+    Ok(Json(link.unwrap_or_default()))
 }
 
-/// Revokes the invitation with which a member has joined, if there is one.
-pub(super) async fn revoke_link_of(hub: &Arc<Hub>, room: &RoomName, node: NodeId) -> ApiResult<()> {
-    if let Some(link) = hub.with_broker(|broker| broker.links(room)?.link_of(node)) {
+fn guests_in(links: &RoomLinks) -> Vec<LinkHolder> {
+    let mut guests =
+        Vec::from_iter(links.guests().map(|(node, name)| LinkHolder { node, name: name.to_owned() }));
+    guests.sort_by(|a, b| a.name.cmp(&b.name));
+    guests
+}
+
+/// List those who have joined by invitation
+///
+/// A tab that is closed soon leaves the cluster, but its link still works. To revoke that, block the guest like a member.
+#[utoipa::path(
+    get, path = "/cluster/guests", tag = "cluster", operation_id = "list_guests",
+    responses((status = 200, body = GuestList)),
+)]
+pub async fn list_guests(
+    Permit(room): Permit,
+    _: NoParameters,
+    State(state): State<Shared>,
+) -> ApiResult<Json<GuestList>> {
+    let guests = hub(&state)?.with_broker(|broker| broker.links(&room).map(guests_in));
+    Ok(Json(GuestList { guests: guests.unwrap_or_default() }))
+}
+
+/// Revokes the invitations with which a member has joined.
+pub(super) async fn revoke_links_of(hub: &Arc<Hub>, room: &RoomName, node: NodeId) -> ApiResult<()> {
+    let links = hub.with_broker(|broker| broker.links(room).map(|links| links.links_of(node)));
+    for link in links.unwrap_or_default() {
         hub.revoke(room, link).await?;
     }
     Ok(())

@@ -4,7 +4,7 @@ use super::Shared;
 use super::access::{Access, Id, node_in};
 use super::body::{Buffered, json};
 use super::error::{ApiError, ApiResult};
-use super::joining::{expiry, open_door, uncached};
+use super::joining::{expiry, lineage, open_door, uncached};
 use super::query::NoParameters;
 use crate::api::view::round_state;
 use api::{HandInToken, NewRound, ROUNDS_MAX, RoundChange, RoundList, RoundView, WriterList};
@@ -17,6 +17,7 @@ use base::ids::RoomName;
 use base::time::Time;
 use catalogue::{Edit, ROUND_NAME_MAX, Round, RoundKey, RoundState};
 use node::wire::identity::RoomToken;
+use node::wire::lineage::Lineage;
 use relay::os;
 use rooms::Door;
 use std::time::Instant;
@@ -34,9 +35,10 @@ pub(super) fn token(
     round: u32,
     key: Option<RoundKey>,
     until: u64,
+    lineage: Lineage,
 ) -> HandInToken {
     let tag = key.map(|RoundKey(key)| format!("{key:0KEY_DIGITS$x}")).unwrap_or_default();
-    let mut token = HandInToken { room: room.to_string(), round, until, tag };
+    let mut token = HandInToken { room: room.to_string(), round, until, lineage, tag };
     if let Some(secret) = secret {
         let proof = secret.tag(token.to_string().as_bytes()).to_text();
         token.tag += &proof[..TAG_DIGITS];
@@ -74,7 +76,7 @@ pub(super) async fn token_for_code(
     let rounds = node_in(state, room).await?.rounds().await?;
     let round = rounds.iter().find(|round| round.number == number && round.state == RoundState::Open);
     let until = seconds(door.links_until().map(|until| until.time()));
-    Ok(round.map(|round| token(secret, room, number, round.key, until)))
+    Ok(round.map(|round| token(secret, room, number, round.key, until, door.opened_by())))
 }
 
 /// Neither the token nor the code outlasts the link that asks.
@@ -83,7 +85,8 @@ fn view(state: &Shared, room: &RoomName, headers: &HeaderMap, round: Round) -> R
     let door = open_door(state, room, headers).filter(|_| round.state == RoundState::Open);
     RoundView {
         round: round.number,
-        token: token(secret, room, round.number, round.key, seconds(expiry(headers))).to_string(),
+        token: token(secret, room, round.number, round.key, seconds(expiry(headers)), lineage(headers))
+            .to_string(),
         code: door.and_then(|door| door.round_code(secret, room, round.number, os::now())),
         name: round.name,
         state: round_state(round.state),

@@ -16,6 +16,8 @@ struct Summary {
     title: String,
     /// The number of its texts.
     texts: usize,
+    selection: String,
+    fingerprint: String,
     #[serde(default)]
     is_shared: bool,
 }
@@ -29,9 +31,11 @@ struct Figures {
 }
 
 impl NodeHandle {
-    /// `None` unless a manager has shared the answer, and readers see all its texts.
+    /// `None` unless a manager has shared the answer, readers see all its texts, and its rows are as they were.
     pub(crate) async fn shared_answer(&self, id: &str) -> ServiceResult<Option<SharedAnswer>> {
-        let Some(Summary { title, texts, is_shared: true }) = self.saved(SAVED_SUMMARIES, id).await? else {
+        let Some(Summary { title, texts, selection, fingerprint, is_shared: true }) =
+            self.saved(SAVED_SUMMARIES, id).await?
+        else {
             return Ok(None);
         };
         let Some(Figures { pictures, tables, versions }) = self.saved(SAVED_FIGURES, id).await? else {
@@ -45,7 +49,13 @@ impl NodeHandle {
         } else {
             versions.iter().all(|(text, _)| seen.text_or_table(*text).is_some())
         };
-        Ok(are_seen.then_some(SharedAnswer { title, pictures, tables }))
+
+        // A table keeps its id when rows are deleted or replaced.
+        let ids: Vec<DocumentId> = versions.iter().map(|(text, _)| *text).collect();
+        let has_table = ids.iter().any(|id| seen.tables.position(*id).is_some());
+        let has_same_rows = || seen.fingerprint_within(&selection, &ids).is_ok_and(|now| now == fingerprint);
+        let is_current = are_seen && (!has_table || long_work::run(has_same_rows));
+        Ok(is_current.then_some(SharedAnswer { title, pictures, tables }))
     }
 
     async fn saved<T: DeserializeOwned>(&self, prefix: &str, id: &str) -> ServiceResult<Option<T>> {

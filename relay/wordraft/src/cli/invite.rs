@@ -62,7 +62,12 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let pass = pass(&global.relay, permission, until).await?;
     let until = if let Some(Pass::Invitation(invitation)) = &pass { invitation.until() } else { until };
     let client = client::of(&global.relay)?;
-    let LinkList { mut links, relays, .. } = client.fetch(Request::get("links")).await?;
+    let LinkList { mut links, mut relays, .. } = client.fetch(Request::get("links")).await?;
+    // Relays that have linked without a secret each have their own, and refuse the invitations of the others.
+    if global.relay.pass().is_none() && pass.is_some() {
+        relays.clear();
+    }
+
     let with_pass = |link: &String| {
         let (address, fragment) = link.split_once('#').unwrap_or((link, ""));
         let fragment = Fragment { pass: pass.clone(), ..Fragment::parse(fragment) };

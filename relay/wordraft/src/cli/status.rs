@@ -7,7 +7,7 @@ use super::size::{show, thousands};
 use super::text_table::{self, left, or_dash, right};
 use super::{Global, recover, relays, safety, time};
 use api::client::{Method, Request};
-use api::{MemberLink, code};
+use api::{GuestList, LinkHolder, MemberLink, code};
 use base::ids::NodeId;
 use node::api::{BlockedView, Problem, RoleView};
 use node::state_machine::MemberPolicy;
@@ -127,8 +127,18 @@ pub async fn members(
     let client = client::of(&global.relay)?;
     let view: ClusterView = client.get("cluster").await?;
     match arguments.command {
-        MembersCommand::Ls if output.is_json() => output.json(&serde_json::json!({"members": view.members})),
-        MembersCommand::Ls => write_members(&view, output),
+        MembersCommand::Ls => {
+            let guests = absent_guests(&client, &view).await?;
+            if output.is_json() {
+                return output.json(&serde_json::json!({"members": view.members, "absent_guests": guests}));
+            }
+            write_members(&view, output)?;
+            for LinkHolder { node, name } in &guests {
+                output
+                    .line(format!("{} ({node}) has left, and can return by invitation", printable(name)))?;
+            }
+            Ok(())
+        }
         MembersCommand::Remove { member } => {
             let node = find(&view, &member)?.node;
             client.delete(&format!("cluster/members/{node}")).await?;
@@ -141,7 +151,12 @@ pub async fn members(
             output.json_if_wanted(serde_json::json!({"removed": node}))
         }
         MembersCommand::Set { member, policy, yes } => {
-            let node = id_of(&view, &member)?;
+            let node = match id_of(&view, &member) {
+                Ok(node) => node,
+                Err(failure) => {
+                    guest_called(&member, &absent_guests(&client, &view).await?).ok_or(failure)?
+                }
+            };
             let policy = match policy {
                 PolicyArgument::Voter => Some(MemberPolicy::Voter),
                 PolicyArgument::NonVoter => Some(MemberPolicy::NonVoter),
@@ -164,6 +179,24 @@ pub async fn members(
             output.json_if_wanted(serde_json::json!({"pardoned": node}))
         }
     }
+}
+
+/// Those who have joined by an invitation that still works, and are no members now.
+async fn absent_guests(client: &Client, view: &ClusterView) -> Result<Vec<LinkHolder>, Failure> {
+    let GuestList { mut guests } = match client.get("cluster/guests").await {
+        Ok(list) => list,
+        // Only a relay knows them, and it tells only managers.
+        Err(error) if error.is(code::NOT_FOUND) || error.is(code::NOT_PERMITTED) => GuestList::default(),
+        Err(error) => return Err(error.into()),
+    };
+    guests.retain(|guest| view.members.iter().all(|member| member.node != guest.node));
+    Ok(guests)
+}
+
+/// Returns `None` unless exactly one guest has this name.
+fn guest_called(name: &str, guests: &[LinkHolder]) -> Option<NodeId> {
+    let mut named = guests.iter().filter(|guest| guest.name == name);
+    named.next().filter(|_| named.next().is_none()).map(|guest| guest.node)
 }
 
 /// Names the others who lose their access with this member. A terminal then asks, but a script must not leave the member in.

@@ -6,7 +6,7 @@ use node::wire::identity::RoomToken;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use testkit::{Answer, Http, TestNode};
+use testkit::{Answer, Http, TestNode, until};
 
 const SECRET: &str = "open-sesame-1001";
 
@@ -143,7 +143,8 @@ impl Room {
         self.hand_in(2, "zzpupil", "zztitle", "the zzdraft").await;
         let essay = self.hand_in(2, "zzpupil", "zztitle", "the zzessay").await;
 
-        let summary = json!({"title": "zzsaved", "texts": 1, "is_shared": true});
+        let summary =
+            json!({"title": "zzsaved", "texts": 1, "selection": "", "fingerprint": "", "is_shared": true});
         let figures = json!({"pictures": [["zzsaved", ""]], "tables": [], "versions": [[essay, "zztitle"]]});
         for (prefix, value) in [(api::SAVED_SUMMARIES, summary), (api::SAVED_FIGURES, figures)] {
             let path = format!("kv/{}1", api::url_part(prefix));
@@ -405,14 +406,18 @@ async fn a_contributors_node_neither_receives_nor_stores_private_texts() {
 
     // A verified count needs a second member, and there is only the guest.
     let verify = async |text: &str| {
-        let job = manager.post("jobs", &json!({"documents": [text], "verify": 2}).to_string()).await;
-        job["id"].as_str().unwrap().to_owned()
+        manager.send(Method::POST, "jobs", &json!({"documents": [text], "verify": 2}).to_string()).await
     };
+    let job = until("the guest", TIMEOUT, async || {
+        let answer = verify(shared["id"].as_str().unwrap()).await;
+        if answer.status == 409 { Err(answer.text()) } else { Ok(answer.ok().json()) }
+    })
+    .await;
+    manager.get(&format!("jobs/{}/events", job["id"].as_str().unwrap())).await.ok();
     for text in &private {
-        verify(text).await;
+        assert_eq!(verify(text).await.status, 409, "{text}");
     }
-    let job = verify(shared["id"].as_str().unwrap()).await;
-    manager.get(&format!("jobs/{job}/events")).await.ok();
+    room.count().await;
     guest.stop().await;
 
     for place in [received.path(), guest.data()] {
@@ -421,4 +426,27 @@ async fn a_contributors_node_neither_receives_nor_stores_private_texts() {
             assert_eq!(files_with(place, marker), [], "{marker}");
         }
     }
+}
+
+#[tokio::test]
+async fn a_shared_answer_ends_when_one_of_its_rows_is_deleted() {
+    let room = Room::start().await;
+    let [.., viewer] = &room.links[..] else { unreachable!() };
+    let manager = &room.manager;
+    manager.post("documents?name=survey.csv&column=text&rows=true", "id,text\nP1,one\nP2,two\n").await;
+    let tables = manager.get("tables").await.ok().json();
+    let summary = json!({
+        "title": "Words", "texts": 2, "selection": "", "fingerprint": tables["fingerprint"], "is_shared": true,
+    });
+    let figures =
+        json!({"pictures": [], "tables": [], "versions": [[tables["tables"][0]["id"], "survey.csv"]]});
+    for (prefix, value) in [(api::SAVED_SUMMARIES, summary), (api::SAVED_FIGURES, figures)] {
+        manager.send(Method::PUT, &format!("kv/{}1", api::url_part(prefix)), &value.to_string()).await.ok();
+    }
+
+    room.add_last_text().await;
+    assert_eq!(viewer.get("answers/1").await.status, 200);
+    let row = manager.get("documents?documents=P1").await.ok().json()["documents"][0]["id"].take();
+    manager.send(Method::DELETE, &format!("documents/{}", row.as_str().unwrap()), "").await.ok();
+    assert_eq!(viewer.get("answers/1").await.status, 404);
 }

@@ -369,7 +369,7 @@ async fn a_full_store_erases_rows_in_batches_and_has_space_afterwards() {
     add(&room, "", &table).await;
 
     let add_filler = async |number: usize| {
-        let text = format!("{number:>500000}");
+        let text = format!("{number}{}", " ".repeat(500_000));
         room.post(&format!("documents?name={number}"), text).await.unwrap().status
     };
     let mut fillers = 0;

@@ -9,10 +9,13 @@ use base::time::{Duration, Time};
 use serde::{Deserialize, Serialize};
 use session::lineage::{Lineage, LinkId, Validity};
 use session::minute::Minute;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How long an expired invitation stays on record, so that it does not work again if a relay's clock is corrected.
 const EXPIRED_KEPT_FOR: Duration = Duration::from_hours(24);
+
+/// The invitations that are recorded for one member.
+const GUEST_LINKS_MAX: usize = 8;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomLinks {
@@ -22,11 +25,14 @@ pub struct RoomLinks {
     guests: BTreeMap<NodeId, Guest>,
 }
 
-/// A member that has joined by invitation. Of two records of one member, the greater is the later one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// A member that has joined by invitation.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Guest {
+    /// When it last joined with another name or invitation.
     joined_at: Time,
-    link: Validity,
+    name: String,
+    /// Each use of a join code gives another one, and the earlier ones stay in the browser's history.
+    links: BTreeSet<Validity>,
 }
 
 /// The room has [`limits::REVOKED_LINKS_MAX`] revoked invitations. None can make way, because it would work again.
@@ -47,14 +53,20 @@ impl RoomLinks {
         lineage.ids().any(|id| self.revoked.contains_key(&id))
     }
 
-    /// The invitation with which the member has last joined, unless that is revoked.
-    pub fn link_of(&self, node: NodeId) -> Option<Validity> {
-        self.guests.get(&node).map(|guest| guest.link)
+    /// The invitations with which the member has joined, except those that are revoked.
+    pub fn links_of(&self, node: NodeId) -> Vec<Validity> {
+        self.guests.get(&node).map(|guest| guest.links.iter().copied().collect()).unwrap_or_default()
+    }
+
+    /// The members that have joined with an invitation that is not revoked, and their names.
+    pub fn guests(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        self.guests.iter().map(|(node, guest)| (*node, guest.name.as_str()))
     }
 
     /// The members that have joined with this invitation, or with one that was derived from it.
     pub fn holders(&self, id: LinkId) -> impl Iterator<Item = NodeId> {
-        self.guests.iter().filter(move |(_, guest)| guest.link.lineage.contains(id)).map(|(node, _)| *node)
+        let holds = move |guest: &Guest| guest.links.iter().any(|link| link.lineage.contains(id));
+        self.guests.iter().filter(move |(_, guest)| holds(guest)).map(|(node, _)| *node)
     }
 
     /// Returns the part that a backup needs. A restored room has other members.
@@ -75,11 +87,16 @@ impl RoomLinks {
         Ok(())
     }
 
-    pub(crate) fn note_guest(&mut self, node: NodeId, link: Validity, now: Time) {
+    pub(crate) fn knows_guest(&self, node: NodeId, name: &str, link: Validity) -> bool {
+        self.guests.get(&node).is_some_and(|guest| guest.name == name && guest.links.contains(&link))
+    }
+
+    pub(crate) fn note_guest(&mut self, node: NodeId, name: &str, link: Validity, now: Time) {
+        let guest = self.guests.entry(node).or_default();
         // The former record may come from a relay whose clock is ahead.
-        let after_former = self.guests.get(&node).map(|former| former.joined_at + Duration::from_micros(1));
-        let joined_at = now.max(after_former.unwrap_or(Time::ZERO));
-        self.guests.insert(node, Guest { joined_at, link });
+        guest.joined_at = now.max(guest.joined_at + Duration::from_micros(1));
+        name.clone_into(&mut guest.name);
+        guest.links.insert(link);
         self.trim_guests();
     }
 
@@ -89,8 +106,11 @@ impl RoomLinks {
             self.revoked.entry(id).or_insert(until);
         }
         for (node, guest) in other.guests {
-            let known = self.guests.entry(node).or_insert(guest);
-            *known = guest.max(*known);
+            let known = self.guests.entry(node).or_default();
+            if (guest.joined_at, &guest.name) > (known.joined_at, &known.name) {
+                (known.joined_at, known.name) = (guest.joined_at, guest.name);
+            }
+            known.links.extend(guest.links);
         }
         self.trim_guests();
     }
@@ -99,13 +119,20 @@ impl RoomLinks {
         let is_needed =
             |until: Option<Minute>| until.is_none_or(|until| now < until.time() + EXPIRED_KEPT_FOR);
         self.revoked.retain(|_, until| is_needed(*until));
-        self.guests.retain(|_, guest| is_needed(guest.link.until));
+        self.guests.values_mut().for_each(|guest| guest.links.retain(|link| is_needed(link.until)));
+        self.trim_guests();
     }
 
     /// Drops the guests whose invitations are revoked, and the earliest of those beyond the limit.
     fn trim_guests(&mut self) {
         let RoomLinks { revoked, guests } = self;
-        guests.retain(|_, guest| !guest.link.lineage.ids().any(|id| revoked.contains_key(&id)));
+        for Guest { links, .. } in guests.values_mut() {
+            links.retain(|link| !link.lineage.ids().any(|id| revoked.contains_key(&id)));
+            while links.len() > GUEST_LINKS_MAX {
+                links.pop_last();
+            }
+        }
+        guests.retain(|_, guest| !guest.links.is_empty());
         while guests.len() > limits::GUESTS_MAX
             && let Some((&earliest, _)) = guests.iter().min_by_key(|(_, guest)| guest.joined_at)
         {
@@ -146,22 +173,24 @@ mod tests {
     fn beyond_the_limit_the_earliest_guest_is_forgotten() {
         let mut links = RoomLinks::default();
         for (time, number) in (0..=limits::GUESTS_MAX).rev().enumerate() {
-            links.note_guest(node(number), link(number), Time::from_millis(time as u64));
+            links.note_guest(node(number), "Ana", link(number), Time::from_millis(time as u64));
         }
 
-        assert_eq!(links.link_of(node(limits::GUESTS_MAX)), None);
+        assert_eq!(links.links_of(node(limits::GUESTS_MAX)), []);
         assert_eq!(links.guests.len(), limits::GUESTS_MAX);
     }
 
     #[test]
-    fn relays_agree_on_the_later_link_of_a_member_whatever_their_clocks_say() {
+    fn relays_agree_on_all_links_and_the_later_name_of_a_member_whatever_their_clocks_say() {
         let mut first = RoomLinks::default();
-        first.note_guest(node(0), link(2), Time::from_millis(9_000));
+        first.note_guest(node(0), "Sam", link(2), Time::from_millis(9_000));
         let mut second = first.clone();
-        second.note_guest(node(0), link(1), Time::from_millis(1_000));
+        second.note_guest(node(0), "Ana", link(1), Time::from_millis(1_000));
 
         second.merge(first.clone());
         first.merge(second.clone());
-        assert_eq!([first.link_of(node(0)), second.link_of(node(0))], [Some(link(1)); 2]);
+        assert_eq!(first, second);
+        assert_eq!(first.links_of(node(0)), [link(1), link(2)]);
+        assert_eq!(Vec::from_iter(first.guests()), [(node(0), "Ana")]);
     }
 }

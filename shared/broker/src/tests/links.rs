@@ -72,7 +72,7 @@ fn a_restarted_relay_knows_the_revoked_links_and_those_of_absent_members() {
 
     let mut restarted = Scene::with(scene.brokers[0].records().clone());
     let links = restarted.brokers[0].links(&restarted.room).unwrap();
-    assert_eq!([links.link_of(node('a')), links.link_of(node('b'))], [None, Some(link(&[1]))]);
+    assert_eq!([links.links_of(node('a')), links.links_of(node('b'))], [vec![], vec![link(&[1])]]);
     restarted.invite('c', link(&[2])).expect(&["c refused: Revoked"]);
 }
 
@@ -108,7 +108,7 @@ fn any_relay_revokes_the_link_of_a_member_at_another() {
     let mut scene = running();
     scene.share_links(0, 1).share_links(1, 2).at(2).invite('d', link(&[1])).skip();
     let room = scene.room.clone();
-    let known = scene.brokers[0].links(&room).unwrap().link_of(node('d')).unwrap();
+    let known = scene.brokers[0].links(&room).unwrap().links_of(node('d'))[0];
 
     scene.brokers[0].revoke(&room, known).unwrap();
     assert!(!scene.brokers[0].is_revoked_everywhere(&room, known));

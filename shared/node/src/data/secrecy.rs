@@ -23,7 +23,7 @@ pub(crate) fn is_shared(machine: &StateMachine, text: &Document) -> bool {
     let catalogue = machine.catalogue();
     let is_private_hand_in = matches!(catalogue.place_of(text.id), Place::HandIn { .. })
         && (catalogue.is_unrevealed(text.id) || !catalogue.is_current(text.id));
-    text.expires_at.is_none() && !is_private_hand_in
+    (text.expires_at.is_none() || text.is_sample()) && !is_private_hand_in
 }
 
 /// Whether a member that is not entrusted may have the text or row with this id.
@@ -31,9 +31,9 @@ pub(crate) fn may_read(machine: &StateMachine, node: NodeId, id: DocumentId) -> 
     machine.text_or_table(id).is_some_and(|text| is_shared(machine, text) || is_own_temporary(text, node))
 }
 
-/// Whether every member may take part in a job.
-pub(crate) fn is_shared_job(machine: &StateMachine, job: &Job) -> bool {
-    job.documents.iter().all(|id| machine.text_or_table(*id).is_some_and(|text| is_shared(machine, text)))
+/// Whether every member may take part in a job of these texts and rows.
+pub(crate) fn are_shared(machine: &StateMachine, texts: &[DocumentId]) -> bool {
+    texts.iter().all(|id| machine.text_or_table(*id).is_some_and(|text| is_shared(machine, text)))
 }
 
 fn is_by(author: Option<&Author>, node: NodeId) -> bool {
@@ -70,7 +70,7 @@ impl Secrecy {
             return true;
         }
 
-        let may_see = |job: &Job| is_by(job.by.as_ref(), node) || is_shared_job(context.machine, job);
+        let may_see = |job: &Job| is_by(job.by.as_ref(), node) || are_shared(context.machine, &job.documents);
         let BlockName::Content(hash) = name else {
             let job_of = |manifest| match manifest {
                 Manifest::Partials(job) => context.state.jobs.get(&job),

@@ -9,7 +9,9 @@ use super::context::{Acting, Context, Env, Submission};
 use super::contract::{Ready, RequestId};
 use super::errors;
 use super::proposals::{self, Finished, Proposals, Query, is_too_large};
+use crate::data::secrecy;
 use crate::identities::Identities;
+use crate::permissions::manages;
 use crate::state_machine::{
     Call, Change, Command, JobKind, JobOptions, JobState, KeyChange, MemberPolicy, Rejection, State,
     TextFields, Version,
@@ -278,20 +280,32 @@ pub(super) fn job_command(
     options: JobOptions,
     kind: JobKind,
 ) -> Result<Command, RequestError> {
-    can_be_verified(env, job, options)?;
+    can_be_verified(env, job, &documents, options)?;
     let job = job.unwrap_or_else(|| JobId::random(env.rng()));
     Ok(kind.submit(job, documents, options))
 }
 
 /// Rejects a job that needs more members than are online, as it might wait forever. Once accepted, it does wait.
-fn can_be_verified(env: &Env, job: Option<JobId>, options: JobOptions) -> Result<(), RequestError> {
+fn can_be_verified(
+    env: &Env,
+    job: Option<JobId>,
+    texts: &[DocumentId],
+    options: JobOptions,
+) -> Result<(), RequestError> {
     let state = env.machine.state();
     let is_known = job.is_some_and(|job| state.jobs.contains_key(&job));
     if options.verify <= 1 || options.verify > limits::VERIFY_MAX || is_known || env.leader.is_none() {
         return Ok(());
     }
+
+    // This node may not have applied a text yet. The leader then decides whether it exists.
+    let is_hidden = |id: &DocumentId| {
+        env.machine.text_or_table(*id).is_some_and(|text| !secrecy::is_shared(&env.machine, text))
+    };
+    let is_private = texts.iter().any(is_hidden);
+    let may_count = |node: NodeId| !is_private || manages(env, node) || env.membership.is_voter(node);
     let members = env.membership.members();
-    let here = members.iter().filter(|node| env.is_online(**node));
+    let here = members.iter().filter(|node| env.is_online(**node) && may_count(**node));
     let (out, trusted): (Vec<NodeId>, Vec<NodeId>) =
         here.partition(|node| state.quarantined.contains(**node));
     // Quarantined members count as outvoted, so a trusted majority is enough.

@@ -85,6 +85,14 @@ pub enum Body {
 }
 
 impl Document {
+    pub const SAMPLE_NAME: &str = "Generated words";
+    pub const SAMPLE_BYTES: u64 = 16 << 20;
+
+    /// Whether it is the text that the page generates for a slow count. That is temporary, but every member is to see and count it.
+    pub fn is_sample(&self) -> bool {
+        self.bytes == Document::SAMPLE_BYTES && self.name == Document::SAMPLE_NAME
+    }
+
     pub fn is_table(&self) -> bool {
         self.body == Body::Table
     }

@@ -3,7 +3,7 @@
 use super::catalogue::{MINUTE, edit, store};
 use super::stories::{put_chunk, result, submit, with_servers};
 use crate::api::{ErrorCode, Reply, Request};
-use crate::state_machine::{BlockRef, Document, JobKind, JobOptions, Retention};
+use crate::state_machine::{BlockRef, Document, Job, JobKind, JobOptions, Retention};
 use crate::testing::Cluster;
 use crate::wire::invitation::Permission;
 use crate::wire::session::Eligibility;
@@ -65,14 +65,19 @@ fn private_texts_reach_a_contributor_neither_by_counts_nor_as_working_copies() {
 
     // A verified count needs a second member, and there is only the guest.
     let documents = vec![draft.id, essay.id, diary.id];
-    let options = JobOptions { mode: Mode::Unicode, top: 20, verify: 3 };
-    cluster.ask(server, Request::SubmitJob { job: None, documents, options, kind: JobKind::Words }).unwrap();
-    let job = submit(&mut cluster, server, &[draft.id, essay.id, diary.id], Mode::Unicode);
-    result(&mut cluster, server, job);
-    let running: Vec<_> = cluster.node(server).state().jobs.keys().copied().collect();
-    cluster.run_for(MINUTE);
-    running.into_iter().for_each(|job| drop(cluster.ask(server, Request::CancelJob { job })));
+    let options = JobOptions { mode: Mode::Unicode, top: 20, verify: 2 };
+    let verified =
+        Request::SubmitJob { job: None, documents: documents.clone(), options, kind: JobKind::Words };
+    assert_eq!(cluster.ask(server, verified).unwrap_err().code, ErrorCode::Conflict);
+
+    // A slow count gives its first task to a tab.
+    let options = JobOptions { verify: 1, ..options };
+    let job = Job::slow_id([1; 4]);
+    cluster
+        .ask(server, Request::SubmitJob { job: Some(job), documents, options, kind: JobKind::Words })
+        .unwrap();
     cluster.run_for(4 * MINUTE);
+    result(&mut cluster, server, job);
 
     assert!(has_block_with(&cluster, guest, "zqshared"));
     for marker in ["zqdraft", "zqessay", "zqdiary"] {

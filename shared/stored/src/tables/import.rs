@@ -125,9 +125,8 @@ impl NewTable {
         let may_replace = self.intent() != Some(Intent::Add(InDoubt::KeepBoth));
         let needs_all_rows = self.needs_all_rows(tables);
         let may_be_meant = |table: &&Document| {
-            Some(table.id) == self.id
-                || may_replace && are_alike(&table.name, &self.name)
-                || needs_all_rows && table.expires_at.is_none()
+            let may_be_rival = needs_all_rows || may_replace && are_alike(&table.name, &self.name);
+            Some(table.id) == self.id || may_be_rival && table.expires_at.is_none()
         };
         tables.unreadable.iter().find(may_be_meant).map_or(Ok(()), |table| tables.check_readable(table.id))
     }

@@ -1,12 +1,14 @@
 //! The rows in the trash. Their tables have them, so the catalogue's list lacks them.
 
 use super::changes::{Effect, change_table};
+use super::tidying::erase;
 use super::{ColumnCache, Tables};
 use crate::{Cluster, ServiceResult};
 use base::ids::DocumentId;
 use base::time::Time;
 use catalogue::{BATCH_MAX, Rights, TrashPage, TrashedText, Why};
 use rows::{Retired, Row, Table, is_in_table};
+use std::collections::BTreeSet;
 
 /// Adds them to a page of the trash, which begins `after` this text.
 pub fn trashed_rows(tables: &Tables, after: Option<(Time, DocumentId)>, page: &mut TrashPage) {
@@ -51,7 +53,7 @@ pub async fn change_trash<C: Cluster>(
     }
 
     let mut changed = Vec::new();
-    for source in tables.rows.tables() {
+    for (source, stored) in tables.rows.tables().iter().zip(&tables.stored) {
         let id = source.table.id;
         let is_trashed =
             |table: &Table, row: Row| matches!(table.retirement(row), Some(Retired::Trashed { .. }));
@@ -63,18 +65,18 @@ pub async fn change_trash<C: Cluster>(
             continue;
         }
 
-        let change = |_: &Tables, table: &mut Table| {
+        let restore = |_: &Tables, table: &mut Table| {
             let mut rows: Vec<Row> = own.iter().filter_map(|row| table.find(*row)).collect();
             rows.retain(|row| is_trashed(table, *row));
-            if restores {
-                table.recover(&rows);
-            } else {
-                rows.iter().for_each(|row| table.retire(*row, Some(Retired::Deleted)));
-            }
+            table.recover(&rows);
             Ok(())
         };
-        let effect = if restores { Effect::Changes } else { Effect::Keeps };
-        change_table(cluster, cache, (id, Rights::All, effect), change).await?;
+        if restores {
+            change_table(cluster, cache, (id, Rights::All, Effect::Changes), restore).await?;
+        } else {
+            let chosen = BTreeSet::from_iter(own.iter().copied());
+            erase(cluster, cache, &stored.listed, &|row, _| chosen.contains(&row)).await?;
+        }
         changed.extend(own);
     }
     Ok(changed)

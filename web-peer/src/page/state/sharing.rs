@@ -52,10 +52,8 @@ impl Passes {
     }
 
     /// `None` if there is no such link.
-    pub fn only(&self, permission: Permission) -> Option<Option<Pass>> {
-        let pass = self.at_most(permission);
-        let given = pass.as_ref().map_or(Permission::Contribute, |pass| pass.credential().permission());
-        (given == permission).then_some(pass)
+    pub fn only(&self, permission: Permission) -> Option<Pass> {
+        self.at_most(permission).filter(|pass| pass.credential().permission() == permission)
     }
 }
 

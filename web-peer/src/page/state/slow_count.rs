@@ -8,27 +8,22 @@ use crate::page::browser::saving::blob_of;
 use base::ids::{DocumentId, JobId};
 use bridge::{Attachment, UploadOptions, UploadProgress};
 use gloo_timers::future::TimeoutFuture;
-use node::state_machine::{Job, JobKind, Retention};
+use node::state_machine::{Document, Job, JobKind, Retention};
 use std::rc::Rc;
 use words::Mode;
 use words::sample::{Sample, SampleOptions};
 use yew::Callback;
 
 /// A text has at most 16 tasks, of at least 1 MiB each.
-pub const TEXT_MEBIBYTES: usize = 16;
-pub const TEXT_BYTES: u64 = (TEXT_MEBIBYTES as u64) << 20;
-const TEXT_NAME: &str = "Generated words";
+pub const TEXT_MEBIBYTES: usize = (TEXT_BYTES >> 20) as usize;
+pub const TEXT_BYTES: u64 = Document::SAMPLE_BYTES;
 
 pub fn newest(model: &Model) -> Option<&Rc<Job>> {
     model.jobs.values().filter(|job| job.is_slow()).max_by_key(|job| job.submitted_at)
 }
 
 pub fn stored_text(model: &Model) -> Option<DocumentId> {
-    model
-        .documents
-        .values()
-        .find(|text| text.name == TEXT_NAME && text.bytes == TEXT_BYTES)
-        .map(|text| text.id)
+    model.documents.values().find(|text| text.is_sample()).map(|text| text.id)
 }
 
 /// Unless it is `known`. `on_stored` gets the bytes so far.
@@ -45,7 +40,7 @@ pub async fn store_text(
     let client = controller.client().ok_or("This page is not a member of the cluster.")?;
     let text = blob_of(&generate().await).ok_or("The browser has no memory for the text.")?;
     let options = UploadOptions {
-        name: TEXT_NAME.to_owned(),
+        name: Document::SAMPLE_NAME.to_owned(),
         retention: Retention::Transient,
         origin: None,
         details: None,

@@ -28,7 +28,7 @@ const ROUTES_BY_PERMISSION: [&str; 6] = [
      get keys/changes, get keys/events, get kv, get kv/{key}, get lab, get links, get uploads/{upload}, patch documents, patch documents/{document}, \
      patch versions, post count, post deletions, post documents, post jobs, post lab/predictions, post preview, put uploads/{upload}",
     "manage: delete /api/v1/rooms/{room}, delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
-     delete cluster/relays/{relay}, delete code, delete kv/{key}, delete project/doubts, delete trash, get backup, get cluster/faults, get cluster/members/{node}/link, get code, get download, \
+     delete cluster/relays/{relay}, delete code, delete kv/{key}, delete project/doubts, delete trash, get backup, get cluster/faults, get cluster/guests, get cluster/members/{node}/link, get code, get download, \
      get project, get project/doubts, get rounds, get rounds/{round}/texts, get rounds/{round}/texts/{document}, get rounds/{round}/writers, get trash, \
      patch project, patch project/doubts, patch rounds/{round}, patch trash, post cluster/faults, post cluster/transfer, \
      post lab/faults, post lab/voters, post revocations, post rounds, post rounds/{round}/texts, put cluster/members/{node}/policy, put code, put kv/{key}",

@@ -176,3 +176,45 @@ async fn a_link_stays_revoked_after_a_restore() {
     relay.start_alone();
     see_revoked(&relay, "lobby", pass(&link)).await;
 }
+
+#[tokio::test]
+async fn a_guest_who_has_left_is_removed_by_name_with_every_link_that_it_used() {
+    let [relay] = start().await;
+    let [room, owner] = create(&relay, "class").await;
+    let code = run(&owner, &["rooms", "code", "class"]).await["code"].take();
+    let by_code = use_code(&relay, &code).await.unwrap();
+    let passed_on = api(&relay, &by_code).get(&format!("rooms/{room}/invitations")).await.unwrap().json();
+    let passed_on = passed_on["invitations"][2].as_str().unwrap();
+
+    let mut stranger = TestNode::start(&format!("http://{}/r/{room}#{passed_on}", relay.address), "Stranger");
+    see_member(&relay, &room, "Stranger").await;
+    stranger.kill();
+    until("its departure", TIMEOUT, async || {
+        wordraft(&["members", "remove", "Stranger", "--relay", &owner], b"").await;
+        let listed = run(&owner, &["members", "ls"]).await;
+        if listed["absent_guests"][0]["name"] == "Stranger" { Ok(()) } else { Err(listed) }
+    })
+    .await;
+
+    run(&owner, &["members", "set", "Stranger", "blocked"]).await;
+    assert_eq!(denial(&relay, &room, &by_code).await.as_deref(), Some("revoked"));
+}
+
+#[tokio::test]
+async fn a_revoked_manager_loses_the_rounds_that_it_has_listed() {
+    let [relay] = start().await;
+    let [room, owner] = create(&relay, "class").await;
+    let colleague = make_link(&owner, &[]).await;
+    let rounds = format!("rooms/{room}/rounds");
+    let opened =
+        api(&relay, pass(&owner)).post_json(&rounds, &json!({"name": "Monday"})).await.unwrap().json();
+    let listed = api(&relay, pass(&colleague)).get(&rounds).await.unwrap().json();
+    let status_with = async |token: &Value| {
+        api(&relay, token.as_str().unwrap()).get(&format!("{rounds}/1/texts")).await.unwrap().status
+    };
+    assert_eq!(status_with(&listed["rounds"][0]["token"]).await, 200);
+
+    run(&owner, &["link", "--revoke", &colleague]).await;
+    assert_eq!(status_with(&listed["rounds"][0]["token"]).await, 403);
+    assert_eq!(status_with(&opened["token"]).await, 200);
+}

@@ -189,8 +189,9 @@ impl Lane {
             steps::step();
             let Manifest::Document(id) = manifest else { continue };
             // A text that expires was stored for one count, and a private hand-in is not for guests.
-            let is_shared = |text: &&Document| secrecy::is_shared(context.machine, text);
-            let Some(text) = context.state.documents.get(&id).filter(is_shared) else { continue };
+            let is_worth_copies =
+                |text: &&Document| text.expires_at.is_none() && secrecy::is_shared(context.machine, text);
+            let Some(text) = context.state.documents.get(&id).filter(is_worth_copies) else { continue };
             if self.queue.len() < limits::REPAIRS_QUEUED_MAX {
                 self.enqueue(text, map, pace);
             } else {

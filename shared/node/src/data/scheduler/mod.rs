@@ -110,7 +110,7 @@ impl Scheduler {
             }
             Ok(cut) => {
                 let mut run = Run::new(job.clone(), cut, self.retired_attempts);
-                run.is_private = !secrecy::is_shared_job(context.machine, job);
+                run.is_private = !secrecy::are_shared(context.machine, &job.documents);
                 if job.is_slow() {
                     slow::delay_tasks(&mut run, context);
                     self.watch_at.get_or_insert(context.now + WATCH_INTERVAL);

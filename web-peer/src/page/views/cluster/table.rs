@@ -4,10 +4,12 @@ use super::in_order;
 use super::removal::remove;
 use crate::page::browser::address::{self, RoomAddress};
 use crate::page::browser::format::{bytes, count, sentence};
+use crate::page::browser::http::use_revised;
 use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::model::{Model, ModelProps};
 use crate::page::state::sentences;
 use crate::page::widgets::markup::{headings, numbers};
+use api::{GuestList, LinkHolder};
 use base::ids::NodeId;
 use node::api::{BlockedView, ClusterView, MemberView, Request};
 use node::state_machine::Quarantine;
@@ -27,6 +29,9 @@ pub fn Members(props: &ModelProps) -> Html {
                     <tbody>{ for in_order(model, view.members.iter().collect()).into_iter().map(|member| row(&controller, model, view, member)) }</tbody>
                 </table>
             </div>
+            if address::permission() == Permission::Manage && !crate::site::is_site() {
+                <AbsentGuests model={model.clone()} />
+            }
             if !view.blocked.is_empty() {
                 <ul id="blocked" class="quiet">{ for view.blocked.iter().map(|member| blocked(&controller, member)) }</ul>
             }
@@ -93,8 +98,40 @@ fn removal(controller: &Controller, model: &Model, member: &MemberView) -> Html 
     if !member.online || model.is_me(member.node) || address::permission() != Permission::Manage {
         return Html::default();
     }
-    let node = member.node;
-    let name = member.name.clone();
+    removal_button(controller, model, member.node, &member.name)
+}
+
+/// Those who have closed their tabs, but whose links still work.
+#[component]
+fn AbsentGuests(ModelProps { model }: &ModelProps) -> Html {
+    let controller = use_controller();
+    let members = || model.cluster.iter().flat_map(|view| &view.members);
+    let blocked = || model.cluster.iter().flat_map(|view| &view.blocked);
+
+    // The list is read again whenever a member comes or goes.
+    let revision = members().filter(|member| member.online).count() as u32 + model.revocations;
+    let list = use_revised::<GuestList>("cluster/guests".to_owned(), revision);
+    let mut guests = list.and_then(|list| (*list).clone().ok()).unwrap_or_default().guests;
+    guests.retain(|guest| !members().any(|member| member.node == guest.node && member.online));
+    guests.retain(|guest| !blocked().any(|member| member.node == guest.node));
+
+    html! {
+        if !guests.is_empty() {
+            <ul id="absent-guests" class="quiet">
+                for LinkHolder { node, name } in &guests {
+                    <li key={node.to_string()}>
+                        <bdi>{ name }</bdi>{ " has left, and can return by invitation. " }
+                        { removal_button(&controller, model, *node, name) }
+                    </li>
+                }
+            </ul>
+        }
+    }
+}
+
+fn removal_button(controller: &Controller, model: &Model, node: NodeId, name: &str) -> Html {
+    let label = format!("Remove: {name}");
+    let name = name.to_owned();
     let by = model.me.as_ref().map(|me| model.name_of(me.node)).unwrap_or_default();
     let onclick = controller.on_click(move |controller| {
         let name = name.clone();
@@ -107,7 +144,7 @@ fn removal(controller: &Controller, model: &Model, member: &MemberView) -> Html 
     });
     html! {
         <button class="link" {onclick} title="Disconnects it, and revokes the link with which it joined"
-            aria-label={format!("Remove: {}", member.name)}>{ "Remove" }</button>
+            aria-label={label}>{ "Remove" }</button>
     }
 }
 

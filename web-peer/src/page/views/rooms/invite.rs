@@ -50,11 +50,11 @@ pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
         let Some(pass) = passes.as_ref().and_then(|passes| passes.only(permission)) else {
             return Html::default();
         };
-        let link = address.link(pass.as_ref());
+        let link = address.link(Some(&pass));
         html! {
             <>
                 <h3>{ heading }</h3>
-                <p>{ sharing::promise(pass.as_ref()) }</p>
+                <p>{ sharing::promise(Some(&pass)) }</p>
                 // This panel is on the way to the projector, where anyone could copy down a link that reads all texts.
                 <div class="copyable">
                     <details>

@@ -9,12 +9,14 @@ use crate::page::state::basis::Ids;
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::Model;
 use crate::page::state::question::Question;
+use crate::page::state::rows::Selected;
 use crate::page::views::ask::about::{fingerprint, names_of};
 use crate::page::views::ask::filter_bar::use_filter;
 use crate::page::widgets::export::{self, Offered, svg_of};
 use crate::page::widgets::markup::{value_in, warning};
 use crate::page::widgets::popover::close_menu;
 use crate::site::is_site;
+use base::ids::DocumentId;
 use base::time::Time;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Element, HtmlInputElement};
@@ -153,6 +155,16 @@ pub(super) fn summary(props: &Props, title: String) -> Summary {
     }
 }
 
+/// A side of a comparison can be a count of other texts than the selected ones. Who may see the answer depends on those too.
+fn texts_of_compared_counts(model: &Model, selected: &Selected) -> Vec<DocumentId> {
+    let Some(Question::Comparison { a, b }) = model.shown_question() else { return Vec::new() };
+    let counts = [a, b].into_iter().filter_map(|side| model.jobs.get(&side.parse().ok()?));
+    counts
+        .flat_map(|job| job.documents.iter().copied())
+        .filter(|text| !selected.singles.contains(text))
+        .collect()
+}
+
 /// `frame` has the drawings of the pictures.
 pub(super) async fn figures(props: Props, offered: Vec<Offered>, frame: NodeRef) -> Figures {
     let room = RoomAddress::here()
@@ -166,8 +178,10 @@ pub(super) async fn figures(props: Props, offered: Vec<Offered>, frame: NodeRef)
     figures.commands.dedup();
 
     let selected = props.selected.unwrap_or_default();
-    if selected.singles.len() <= VERSIONS_MAX {
+    let counted = texts_of_compared_counts(&props.model, &selected);
+    if selected.singles.len() + counted.len() <= VERSIONS_MAX {
         figures.versions = names_of(&props.model, &selected);
+        figures.versions.extend(counted.into_iter().map(|text| (text, props.model.document_name(text))));
     } else {
         figures.left_out.push("the list of the texts, for which their fingerprint stands".to_owned());
     }
