@@ -31,7 +31,7 @@ use relay::os;
 use relay::tls::{self, Certificates, TlsError};
 use std::io;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::JoinHandle;
@@ -156,9 +156,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     let gate = Gate::new(token.clone(), mesh::id_of(&identity));
     let scale = config.timeout_scale();
     let hub = Hub::new(records, gate, chaos.clone(), listen.port() != 0, join.origins, room.clone(), scale);
-    let restored = room_host::files::read_revocations(&data)
-        .map_err(|source| HostError::KeptRooms { path: room_host::files::of_revocations(&data), source })?;
-    hub.import_revocations(restored);
+    restore_revocations(&hub, &data)?;
 
     let (place, http) = origins(public_url.as_ref(), scheme, addr);
     let hosting = Hosting::new(http, domain, options.threads, config, nodes.is_empty())?;
@@ -211,6 +209,14 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         server,
         _directory: directory,
     })
+}
+
+/// A restored backup leaves its revoked links in the data folder.
+fn restore_revocations(hub: &Arc<Hub>, data: &Path) -> Result<(), HostError> {
+    let restored = room_host::files::read_revocations(data)
+        .map_err(|source| HostError::KeptRooms { path: room_host::files::of_revocations(data), source })?;
+    hub.import_revocations(restored);
+    Ok(())
 }
 
 fn default_folder(port: u16) -> Result<PathBuf, DataError> {

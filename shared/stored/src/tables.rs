@@ -23,7 +23,7 @@ pub use trash::{change_trash, trashed_rows};
 use crate::cluster::read_joined;
 use crate::{Cluster, ServiceResult, request_error};
 use base::ids::{DocumentId, Hash};
-use base::time::{Duration, Time};
+use base::time::Time;
 use bytes::Bytes;
 use catalogue::migrate::Comparison;
 use node::api::{ErrorCode, ListedTable, RequestError};
@@ -51,7 +51,6 @@ pub struct Tables {
     /// The stamp of the latest edit that `rows` has.
     last_edit: u64,
     now: Time,
-    trash_period: Duration,
 }
 
 #[derive(Clone, Debug)]

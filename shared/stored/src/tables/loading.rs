@@ -72,7 +72,6 @@ impl Listing {
             trashed: listing.trashed,
             last_edit: listing.last_edit,
             now: listing.now,
-            trash_period: listing.trash_period,
             ..Tables::default()
         };
 

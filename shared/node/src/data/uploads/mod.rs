@@ -315,8 +315,6 @@ impl Uploads {
         self.wake = None;
         let Some(upload) = self.uploads.get_mut(&upload_id) else { return };
         let erases = upload.details.as_ref().is_some_and(|details| details.upload.is_erasure);
-        let allowance =
-            if erases && context.manages(context.me) { Allowance::Overdraft } else { Allowance::Normal };
         let Some(chunk) = upload.under_way.get_mut(&position) else { return };
         let (keepers, copies) = placement::keepers(context);
         let mut next = chunk.next(&keepers, copies, context.now);
@@ -365,31 +363,43 @@ impl Uploads {
             }
             Next::Full => self.settle(context, (upload_id, position), Err(refusals::full())),
             Next::Put(nodes) => {
-                let (block, bytes) = (chunk.block, chunk.bytes.clone());
-                let manifest = Manifest::Document(upload.document);
-                for node in nodes {
-                    if node == context.me {
-                        chunk.asked(node, None, false, context.now);
-                        blocks.keep_chunk(
-                            context,
-                            block,
-                            bytes.clone(),
-                            manifest,
-                            (upload_id, position),
-                            allowance,
-                        );
-                        continue;
-                    }
-                    let ticket = context.tickets.next();
-                    chunk.asked(node, Some(ticket), self.slow.contains_key(&node), context.now);
-                    self.asked.insert(ticket, Asked { chunk: (upload_id, position), at: context.now });
-                    let put = match allowance {
-                        Allowance::Normal => BlockMessage::Put { ticket, hash: block.hash, manifest },
-                        Allowance::Overdraft => BlockMessage::Replace { ticket, hash: block.hash, manifest },
-                    };
-                    context.send(node, &PeerMessage::Block(put), Class::Bulk, bytes.clone());
-                }
+                let may_overdraw = erases && context.manages(context.me);
+                let allowance = if may_overdraw { Allowance::Overdraft } else { Allowance::Normal };
+                self.put(context, blocks, (upload_id, position), &nodes, allowance);
             }
+        }
+    }
+
+    /// Asks these members to store a chunk.
+    fn put(
+        &mut self,
+        context: &mut Context<'_>,
+        blocks: &mut Blocks,
+        id: ChunkId,
+        nodes: &[NodeId],
+        allowance: Allowance,
+    ) {
+        let (upload_id, position) = id;
+        let Some(upload) = self.uploads.get_mut(&upload_id) else { return };
+        let Some(chunk) = upload.under_way.get_mut(&position) else { return };
+        let manifest = Manifest::Document(upload.document);
+        let hash = chunk.block.hash;
+
+        for &node in nodes {
+            if node == context.me {
+                chunk.asked(node, None, false, context.now);
+                blocks.keep_chunk(context, chunk.block, chunk.bytes.clone(), manifest, id, allowance);
+                continue;
+            }
+
+            let ticket = context.tickets.next();
+            chunk.asked(node, Some(ticket), self.slow.contains_key(&node), context.now);
+            self.asked.insert(ticket, Asked { chunk: id, at: context.now });
+            let put = match allowance {
+                Allowance::Normal => BlockMessage::Put { ticket, hash, manifest },
+                Allowance::Overdraft => BlockMessage::Replace { ticket, hash, manifest },
+            };
+            context.send(node, &PeerMessage::Block(put), Class::Bulk, chunk.bytes.clone());
         }
     }
 
