@@ -17,7 +17,6 @@ pub mod code {
     pub const ROOM_DELETED: &str = "room_deleted";
     pub const NO_QUORUM: &str = "no_quorum";
     pub const NOT_FOUND: &str = "not_found";
-    pub const NOT_PERMITTED: &str = "not_permitted";
     pub const NOT_READY: &str = "not_ready";
     pub const TIMEOUT: &str = "timeout";
     pub const TOO_LARGE: &str = "too_large";

@@ -173,8 +173,12 @@ pub async fn set_policy(
 ) -> ApiResult<StatusCode> {
     let hint = r#"send {"policy":"blocked"} with Content-Type: application/json; others are "voter", "non_voter" and null"#;
     let Json(PolicyChange { policy }) = body.map_err(|error| error.hint(hint))?;
+    // The view does not say how a member has joined while it is offline.
+    let is_guest =
+        state.hub.as_ref().is_some_and(|hub| !revocation::links_of(hub, &access.room, node).is_empty());
     let is_of_relay = |member: &node::api::MemberView| {
         member.node == node
+            && !is_guest
             && member.kind == base::ids::Kind::Server
             && member.eligibility != Some(Eligibility::Never)
     };

@@ -192,10 +192,14 @@ pub async fn list_guests(
     Ok(Json(GuestList { guests: guests.unwrap_or_default() }))
 }
 
+/// The invitations with which a member has joined, except those that are revoked.
+pub(super) fn links_of(hub: &Arc<Hub>, room: &RoomName, node: NodeId) -> Vec<Validity> {
+    hub.with_broker(|broker| broker.links(room).map(|links| links.links_of(node))).unwrap_or_default()
+}
+
 /// Revokes the invitations with which a member has joined.
 pub(super) async fn revoke_links_of(hub: &Arc<Hub>, room: &RoomName, node: NodeId) -> ApiResult<()> {
-    let links = hub.with_broker(|broker| broker.links(room).map(|links| links.links_of(node)));
-    for link in links.unwrap_or_default() {
+    for link in links_of(hub, room, node) {
         hub.revoke(room, link).await?;
     }
     Ok(())

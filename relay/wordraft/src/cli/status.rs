@@ -11,6 +11,7 @@ use api::{GuestList, LinkHolder, MemberLink, code};
 use base::ids::NodeId;
 use node::api::{BlockedView, Problem, RoleView};
 use node::state_machine::MemberPolicy;
+use node::wire::invitation::Permission;
 use server::api::{
     ClusterView, MemberAnswer, MemberList, MemberView, NoVoteView, PolicyChange, QuorumView, Transfer,
 };
@@ -128,7 +129,9 @@ pub async fn members(
     let view: ClusterView = client.get("cluster").await?;
     match arguments.command {
         MembersCommand::Ls => {
-            let guests = absent_guests(&client, &view).await?;
+            let manages =
+                global.relay.pass().is_none_or(|pass| pass.credential().permission() == Permission::Manage);
+            let guests = if manages { absent_guests(&client, &view).await? } else { Vec::new() };
             if output.is_json() {
                 return output.json(&serde_json::json!({"members": view.members, "absent_guests": guests}));
             }
@@ -185,8 +188,8 @@ pub async fn members(
 async fn absent_guests(client: &Client, view: &ClusterView) -> Result<Vec<LinkHolder>, Failure> {
     let GuestList { mut guests } = match client.get("cluster/guests").await {
         Ok(list) => list,
-        // Only a relay knows them, and it tells only managers.
-        Err(error) if error.is(code::NOT_FOUND) || error.is(code::NOT_PERMITTED) => GuestList::default(),
+        // Only a relay knows them.
+        Err(error) if error.is(code::NOT_FOUND) => GuestList::default(),
         Err(error) => return Err(error.into()),
     };
     guests.retain(|guest| view.members.iter().all(|member| member.node != guest.node));

@@ -324,7 +324,7 @@ async fn no_stream_shows_a_link_what_is_hidden_from_it() {
             for link in &room.links {
                 let stream = link.request(Method::GET, &path).send().await.unwrap();
                 if stream.status() != 403 {
-                    streams.push((link, path.clone(), stream));
+                    streams.push((link, path.clone(), stream, is_late));
                 }
             }
         }
@@ -333,8 +333,13 @@ async fn no_stream_shows_a_link_what_is_hidden_from_it() {
     room.manager.send(Method::PUT, &format!("kv/{LAST_TEXT}"), "").await.ok();
 
     let mut shown = BTreeSet::new();
-    for (link, path, stream) in streams {
-        shown.extend(link.check(&path, &read_to_the_last_text(stream).await));
+    for (link, path, stream, is_late) in streams {
+        let mut events = String::from_utf8(read_to_the_last_text(stream).await).unwrap();
+        // An early stream may have reported the table's first version while that was the current one.
+        if !is_late && !link.hidden.contains(&"zzcell") {
+            events = events.replace("zzoldcell", "").replace("zzoldcolumn", "");
+        }
+        shown.extend(link.check(&path, events.as_bytes()));
     }
     assert!(DETAILS.iter().all(|marker| shown.contains(marker)), "{shown:?}");
 }

@@ -95,14 +95,14 @@ async fn a_cluster_with_one_relay_is_upgraded_to_three() {
         }
         let has_all =
             |view: &serde_json::Value| view["quorum"]["online"] == 3 && view["relays"][2].is_object();
-        machines[1].cluster().see("three relays", has_all).await;
+        as_own_user(&machines[1]).see("three relays", has_all).await;
         is_done.store(true, Ordering::Relaxed);
         machines
     };
     let (machines, (written, longest)) = tokio::join!(upgrade, write_until(&cluster, &is_done));
     println!("{written} writes, the longest took {longest:.2?}");
     relay.kill();
-    let cluster = machines[0].cluster();
+    let cluster = as_own_user(&machines[0]);
     for number in 0..written {
         assert_eq!(cluster.get(&format!("key{number}")).await, "x");
     }
@@ -111,6 +111,11 @@ async fn a_cluster_with_one_relay_is_upgraded_to_three() {
         ids.collect::<std::collections::BTreeSet<_>>()
     };
     assert_eq!(ids(&cluster.see("the members", |_| true).await), ids(&before), "they keep their ids");
+}
+
+/// A relay that has joined without a secret has one of its own.
+fn as_own_user(machine: &Machine) -> Cluster {
+    Cluster::new(testkit::Http::new(&format!("http://{}/api/v1/rooms/lobby", machine.address)))
 }
 
 /// Returns the number of acknowledged writes, and the longest time that one took.
