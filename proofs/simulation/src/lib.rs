@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "06268d69da89adb57190bb8aa07aaceff09d3acefcd9d1208bfc005587ac3543";
+pub const CORE_DIGEST: &str = "fad31f1caec8fcb1352a312226cc60acd0599045a1226b04fbd2a6cc33562b53";

@@ -27,6 +27,9 @@ const SMALL_SNAPSHOT_BYTES: u64 = 1 << 20;
 /// Even a slow link carries a snapshot of this size before the next one is taken.
 const QUICK_SNAPSHOT_BYTES: usize = 64 << 10;
 
+/// A healthy follower of a busy leader lags by less. An erasure keeps no tail, and should not cost such a follower a snapshot.
+const USUAL_LAG_BYTES: u64 = 256 << 10;
+
 /// # Snapshots
 impl Raft {
     /// Compacts the log. `data` is the serialized state machine after applying the entry at `applied`.
@@ -88,7 +91,7 @@ impl Raft {
         let mut bytes_max = (snapshot_bytes > QUICK_SNAPSHOT_BYTES).then_some(snapshot_bytes as u64);
         let has_erased_tail = compacted == self.log.snapshot_index() && self.config.kept_tail_entries > 0;
         if has_erased_tail {
-            bytes_max = bytes_max.max(Some(self.config.kept_tail_bytes));
+            bytes_max = bytes_max.max(Some(USUAL_LAG_BYTES));
         }
 
         let mut base = compacted;
