@@ -85,12 +85,15 @@ pub enum Body {
 }
 
 impl Document {
-    pub const SAMPLE_NAME: &str = "Generated words";
     pub const SAMPLE_BYTES: u64 = 16 << 20;
+
+    /// How the hash of the sample's first block begins.
+    const SAMPLE_HASH: [u8; 8] = [0x8c, 0x7c, 0x53, 0x9b, 0xa4, 0x45, 0x86, 0xe5];
 
     /// Whether it is the text that the page generates for a slow count. That is temporary, but every member is to see and count it.
     pub fn is_sample(&self) -> bool {
-        self.bytes == Document::SAMPLE_BYTES && self.name == Document::SAMPLE_NAME
+        let is_its_start = |block: &BlockRef| block.hash.as_bytes().starts_with(&Document::SAMPLE_HASH);
+        self.bytes == Document::SAMPLE_BYTES && self.blocks.first().is_some_and(is_its_start)
     }
 
     pub fn is_table(&self) -> bool {

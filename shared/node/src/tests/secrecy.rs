@@ -7,9 +7,10 @@ use crate::state_machine::{BlockRef, Document, Job, JobKind, JobOptions, Retenti
 use crate::testing::Cluster;
 use crate::wire::invitation::Permission;
 use crate::wire::session::Eligibility;
-use base::ids::{Kind, NodeId};
+use base::ids::{Hash, Kind, NodeId};
 use catalogue::{Edit, Placement, Pupil, RoundKey, RoundState, Upload};
-use words::Mode;
+use words::sample::{Sample, SampleOptions};
+use words::{Chunker, Mode};
 
 /// A server, and a contributor's tab.
 fn classroom(seed: u64) -> (Cluster, NodeId, NodeId) {
@@ -114,4 +115,20 @@ fn a_contributor_cannot_have_private_texts_counted() {
     let own = temporary(&mut cluster, guest, "zqown");
     let job = submit(&mut cluster, guest, &[own.id], Mode::Unicode);
     assert_eq!(result(&mut cluster, guest, job).summary.totals.total, 100);
+}
+
+#[test]
+fn the_sample_of_a_slow_count_is_known_by_its_content() {
+    let mut text = Vec::new();
+    Sample::new(SampleOptions { bytes: Document::SAMPLE_BYTES, ..SampleOptions::default() })
+        .fill(&mut text, 2 << 20);
+    let mut chunker = Chunker::new();
+    chunker.push(&text);
+    let first = chunker.next_chunk().unwrap();
+
+    let (mut cluster, nodes) = with_servers(1205, 1);
+    let other = Document { bytes: Document::SAMPLE_BYTES, ..temporary(&mut cluster, nodes[0], "other") };
+    assert!(!other.is_sample());
+    let blocks = vec![BlockRef { hash: Hash::of(&first), bytes: first.len() as u32 }];
+    assert!(Document { blocks, ..other }.is_sample());
 }

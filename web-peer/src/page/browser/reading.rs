@@ -54,8 +54,8 @@ pub enum Replaces {
 pub struct Misread {
     /// Those that are stored, each with its name and the number of its earlier namesakes in the file.
     pub stored: Vec<(String, usize, DocumentId)>,
-    /// The names of the files that could not be read.
-    pub refused: Vec<String>,
+    /// Set if some could not be read, so that their names are unknown. It lists the texts that have been stored from the file.
+    pub all_but: Option<Vec<(String, usize)>>,
 }
 
 impl InputFile {
@@ -78,11 +78,11 @@ impl InputFile {
 
     /// Whether such a text is to be stored.
     pub fn wants(&self, name: &str, namesakes: usize) -> bool {
-        let Some(Replaces::Misread(Misread { refused, .. })) = &self.replaces else { return true };
+        let Some(Replaces::Misread(Misread { all_but, .. })) = &self.replaces else { return true };
 
-        // A text's name can lack its file's ending, or continue its name.
-        let is_from = |file: &String| name.starts_with(file) || file.starts_with(name);
-        self.predecessor(name, namesakes).is_some() || refused.iter().any(is_from)
+        let is_this = |(own, earlier): &(String, usize)| own == name && *earlier == namesakes;
+        let is_new = all_but.as_ref().is_some_and(|known| !known.iter().any(is_this));
+        is_new || self.predecessor(name, namesakes).is_some()
     }
 }
 

@@ -17,6 +17,7 @@ use yew::Callback;
 /// A text has at most 16 tasks, of at least 1 MiB each.
 pub const TEXT_MEBIBYTES: usize = (TEXT_BYTES >> 20) as usize;
 pub const TEXT_BYTES: u64 = Document::SAMPLE_BYTES;
+const TEXT_NAME: &str = "Generated words";
 
 pub fn newest(model: &Model) -> Option<&Rc<Job>> {
     model.jobs.values().filter(|job| job.is_slow()).max_by_key(|job| job.submitted_at)
@@ -40,7 +41,7 @@ pub async fn store_text(
     let client = controller.client().ok_or("This page is not a member of the cluster.")?;
     let text = blob_of(&generate().await).ok_or("The browser has no memory for the text.")?;
     let options = UploadOptions {
-        name: Document::SAMPLE_NAME.to_owned(),
+        name: TEXT_NAME.to_owned(),
         retention: Retention::Transient,
         origin: None,
         details: None,

@@ -84,6 +84,31 @@ struct Batch<'a> {
     only: Option<BTreeMap<usize, BTreeSet<String>>>,
 }
 
+/// For each file of which something needs an encoding, the texts that are stored, with the numbers of their earlier namesakes.
+fn stored_from_refused_files(files: &[InputFile], taken: &[Taken]) -> BTreeMap<usize, Vec<(String, usize)>> {
+    let mut stored = BTreeMap::new();
+    for text in taken {
+        if let Taken::Refused { why, file } = text
+            && why.wants_encoding
+        {
+            let earlier = match &files[*file].replaces {
+                Some(Replaces::Misread(misread)) => misread.all_but.as_deref(),
+                Some(Replaces::Text(_)) | None => None,
+            };
+            stored.entry(*file).or_insert_with(|| earlier.unwrap_or_default().to_vec());
+        }
+    }
+
+    for text in taken {
+        if let Taken::Stored(text) = text
+            && let Some(known) = stored.get_mut(&text.file)
+        {
+            known.push((text.name.clone(), text.namesakes));
+        }
+    }
+    stored
+}
+
 impl Batch<'_> {
     fn has_file(&self, file: usize) -> bool {
         self.only.as_ref().is_none_or(|only| only.contains_key(&file))
@@ -400,6 +425,7 @@ impl Controller {
         let mut misread = Vec::new();
         let mut refused = Vec::new();
         let mut doubtful = BTreeMap::<Option<String>, Doubtful>::new();
+        let stored_from = stored_from_refused_files(&files, &taken);
         for text in taken {
             match text {
                 Taken::Stored(StoredText { document, name, namesakes, file, guess, mut report }) => {
@@ -417,7 +443,12 @@ impl Controller {
                 }
                 Taken::Refused { why, file } if why.wants_encoding => {
                     let question = doubtful.entry(None).or_default();
-                    question.texts.entry(file).or_default().refused.push(why.name.clone());
+                    question
+                        .texts
+                        .entry(file)
+                        .or_default()
+                        .all_but
+                        .get_or_insert_with(|| stored_from[&file].clone());
                     question.shown.push(why.name);
                 }
                 Taken::Refused { why, .. } => refused.push(why),
