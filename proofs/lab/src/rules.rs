@@ -72,7 +72,7 @@ pub static RULES: [Rule; 49] = [
             700 restart C
             710 timeout E",
         ),
-        seed: 2,
+        seed: 6,
         cause: None,
     },
     Rule {
@@ -111,7 +111,7 @@ pub static RULES: [Rule; 49] = [
             350 heal
             400 restart A",
         ),
-        seed: 1,
+        seed: 3,
         cause: None,
     },
     Rule {
@@ -129,7 +129,7 @@ pub static RULES: [Rule; 49] = [
             500 restart D E
             510 timeout E",
         ),
-        seed: 19,
+        seed: 233,
         cause: None,
     },
     Rule {
@@ -171,7 +171,7 @@ pub static RULES: [Rule; 49] = [
             when B leads: slow disk D 300
             when B leads: read x at B",
         ),
-        seed: 2,
+        seed: 3,
         cause: None,
     },
     Rule {
@@ -183,7 +183,7 @@ pub static RULES: [Rule; 49] = [
             100 add 1 to n at B
             when A has committed n+1: crash A",
         ),
-        seed: 4,
+        seed: 7,
         cause: None,
     },
     Rule {
@@ -217,14 +217,14 @@ pub static RULES: [Rule; 49] = [
         "reads-not-verified",
         "Trust what a disk returns",
         "correctness",
-        96,
+        57,
         "A bit flips in a block. Later, a task counts that block without comparing it with its hash.",
     ),
     simulated(
         "no-scrub",
         "Never check the blocks that no client reads",
         "liveness",
-        15,
+        5,
         "A bit flips in a block that no client reads again, so the damage stays until the good copies are needed.",
     ),
     simulated(
@@ -252,14 +252,14 @@ pub static RULES: [Rule; 49] = [
         "guests-vote",
         "Let invited members vote",
         "liveness",
-        15,
+        5,
         "Invited members become voters. When they leave together, the others no longer have a majority.",
     ),
     simulated(
         "index-not-replaced",
         "Keep using the block index after a failed sync",
         "durability",
-        1,
+        2,
         "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(
@@ -280,7 +280,7 @@ pub static RULES: [Rule; 49] = [
         "not-written-again",
         "Trust the page cache after a failed sync",
         "durability",
-        18,
+        3,
         "After a failed sync, the system still shows data that is not on disk. A power failure then loses it.",
     ),
     simulated(
@@ -308,14 +308,14 @@ pub static RULES: [Rule; 49] = [
         "older-seat-wins",
         "Prefer a member's older connection",
         "connection order",
-        9,
+        1,
         "A member loses its connection, and moves to another relay before the first one has noticed.",
     ),
     simulated(
         "links-speak-for-all",
         "Let a relay send in any member's name",
         "authenticity",
-        1,
+        5,
         "A faulty relay makes up messages, and another relay passes them on.",
     ),
     simulated(
@@ -336,7 +336,7 @@ pub static RULES: [Rule; 49] = [
         "offline-machines-ignored",
         "Spread the votes only over the machines that are online",
         "redundancy",
-        22,
+        7,
         "One of three machines is away for a few seconds. Its vote goes to a second server on one of the others.",
     ),
     simulated(
@@ -350,7 +350,7 @@ pub static RULES: [Rule; 49] = [
         "links-unrecorded",
         "Link a new relay before it has recorded its own cluster",
         "linearizability",
-        23,
+        99,
         "The operator restores a backup on one machine. That is cut off just after linking, and the empty ones found a cluster.",
     ),
     simulated(
@@ -371,28 +371,28 @@ pub static RULES: [Rule; 49] = [
         "leftovers-stay",
         "Keep the blocks found at startup until a node has run for hours",
         "liveness",
-        1,
+        2,
         "An essay is deleted in a kept room that has slept. The room sleeps again, and the essay stays on the disks.",
     ),
     simulated(
         "tolerance-ignores-rooms",
         "Judge what a cluster can lose by its main room alone",
         "kept rooms",
-        46,
+        55,
         "A new machine has yet to copy the sleeping rooms. The status says that one machine can fail, and a disk is lost.",
     ),
     simulated(
         "failed-copies-count",
         "Count a room's copy although its node does not start",
         "kept rooms",
-        5,
+        15,
         "A room's log is damaged on one relay. The operator is then allowed to empty a second machine.",
     ),
     simulated(
         "writes-alone",
         "Let a room with one voter accept writes among three relays",
         "kept rooms",
-        4,
+        2,
         "A room has not yet given votes to the other relays. Its only voter acknowledges an essay.",
     ),
     simulated(
@@ -413,14 +413,14 @@ pub static RULES: [Rule; 49] = [
         "sleepers-are-lost",
         "Take the voters of a sleeping room for lost",
         "kept rooms",
-        15,
+        2,
         "The operator recovers one copy of a healthy room. It claims the room before the other copies have woken.",
     ),
     simulated(
         "deletes-alone",
         "Let one relay delete a room",
         "kept rooms",
-        5,
+        10,
         "A relay that is cut off acknowledges a deletion, while the others still serve the room.",
     ),
     simulated(
@@ -434,7 +434,7 @@ pub static RULES: [Rule; 49] = [
         "fields-follow-names",
         "Take a renamed file for an edited one",
         "correctness",
-        3,
+        2,
         "Two files of a project swap their names. Each gets the field that was typed for the other.",
     ),
     simulated(
@@ -448,7 +448,7 @@ pub static RULES: [Rule; 49] = [
         "trash-is-garbage",
         "Collect the blocks of the trash as garbage",
         "liveness",
-        1,
+        6,
         "A file leaves its folder. The members delete the blocks of its text, which could still be restored.",
     ),
     simulated(

@@ -80,7 +80,7 @@ const ALL: &[Sabotage] = &[
     safety("vote-not-persisted", Mutation::VoteNotPersisted, 100),
     safety("append-not-persisted", Mutation::AppendNotPersisted, 100),
     safety("leader-counts-unwritten", Mutation::LeaderCountsUnwritten, 200),
-    safety("commit-prior-term", Mutation::CommitPriorTerm, 200),
+    safety("commit-prior-term", Mutation::CommitPriorTerm, 1000),
     safety("vote-for-any-log", Mutation::VoteForAnyLog, 100),
     safety("half-is-majority", Mutation::HalfIsMajority, 3000),
     safety("keep-conflicting-tail", Mutation::KeepConflictingTail, 100),
