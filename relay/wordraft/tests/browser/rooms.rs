@@ -268,6 +268,12 @@ async fn my_rooms_opens_downloads_and_deletes_and_only_the_last_copy_asks() {
 }
 
 /// Clicks *Remove* in a row of the teacher's table of members.
+fn over_plain_http(address: &str) -> String {
+    let mut address: reqwest::Url = address.parse().unwrap();
+    address.set_host(Some(Browser::INSECURE_HOST)).unwrap();
+    address.into()
+}
+
 async fn remove(teacher: &Tab, row: &str) {
     let button = format!("#members {row} button[aria-label^=Remove]");
     teacher.until(&format!("document.querySelector({button:?})"), TIMEOUT).await;
@@ -281,9 +287,9 @@ async fn a_removed_phone_stays_out_after_a_reload_and_its_classmate_stays_in() {
     let browser = Browser::start().await;
     let teacher = new_room(&browser, &relay).await;
     let address = project(&teacher).await;
-    // Like a phone over plain HTTP, this browser has no disk, and so is a new member after each reload.
-    let phone = Browser::start_without_disk().await;
-    let stranger = join(&phone, &address, "Stranger").await;
+    // Over plain HTTP, a phone has no disk, and so is a new member after each reload.
+    let phone = Browser::start_phone(None).await;
+    let stranger = join(&phone, &over_plain_http(&address), "Stranger").await;
     let node = stranger.joined().await;
     let pupil = join(&browser, &address, "Ana").await;
     pupil.joined().await;
@@ -302,6 +308,31 @@ async fn a_removed_phone_stays_out_after_a_reload_and_its_classmate_stays_in() {
 
     paste(&pupil, "La playa").await;
     says(&pupil, "#arrival", "Ana").await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_stranger_who_has_closed_the_tab_can_still_be_removed() {
+    let [mut relay] = start_all([Machine::local()]).await;
+    let browser = Browser::start().await;
+    let teacher = new_room(&browser, &relay).await;
+    let address = project(&teacher).await;
+    let phone = Browser::start_phone(None).await;
+    let stranger = join(&phone, &over_plain_http(&address), "Stranger").await;
+    stranger.joined().await;
+    let link = stranger.run("return location.href").await;
+    stranger.goto("about:blank").await;
+    teacher.click("#door").await;
+    teacher.element("#closed").await;
+    teacher.click("#projector .title button").await;
+
+    teacher.load_cluster_view().await;
+    teacher.element("#absent-guests li").await;
+    remove(&teacher, "#absent-guests li").await;
+    let is_logged = |line: &str| line.contains("link revoked").then_some(());
+    relay.process().logged("the revocation", is_logged).await;
+    stranger.goto(link.as_str().unwrap()).await;
+    says(&stranger, "#refused", "revoked this link").await;
 }
 
 #[tokio::test]
