@@ -275,7 +275,7 @@ fn over_plain_http(address: &str) -> String {
 }
 
 async fn remove(teacher: &Tab, row: &str) {
-    let button = format!("#members {row} button[aria-label^=Remove]");
+    let button = format!("{row} button[aria-label^=Remove]");
     teacher.until(&format!("document.querySelector({button:?})"), TIMEOUT).await;
     teacher.run(&format!("document.querySelector({button:?}).click()")).await;
 }
@@ -298,7 +298,7 @@ async fn a_removed_phone_stays_out_after_a_reload_and_its_classmate_stays_in() {
     teacher.click("#projector .title button").await;
 
     teacher.load_cluster_view().await;
-    remove(&teacher, &format!("tr[data-node='{node}']")).await;
+    remove(&teacher, &format!("#members tr[data-node='{node}']")).await;
     stranger.element("#refused").await;
     // The relay revokes the link just after it has blocked the member.
     let is_logged = |line: &str| line.contains("link revoked").then_some(());
