@@ -244,7 +244,7 @@ impl Scheduler {
             for running in run.running.values() {
                 if let Some(worker) = workers.get_mut(&running.node) {
                     worker.load += 1;
-                    worker.stuck |= context.now.since(running.since) >= run.task_timeout(running.task);
+                    worker.stuck |= context.now.since(running.since) >= run.timeout_of(running);
                 }
             }
         }
@@ -448,7 +448,7 @@ impl Scheduler {
                 continue;
             }
             let slow: Vec<(u32, run::Running)> = (run.running.iter())
-                .filter(|(_, at)| context.now.since(at.since) >= run.task_timeout(at.task))
+                .filter(|(_, at)| context.now.since(at.since) >= run.timeout_of(at))
                 .map(|(number, at)| (*number, *at))
                 .collect();
             for (number, at) in slow {
@@ -456,12 +456,12 @@ impl Scheduler {
                 // If the worker has answered later tasks, this answer was probably lost.
                 let is_lost =
                     run.verify() > 1 && self.answered.get(&at.node).is_some_and(|since| *since > at.since);
-                if is_lost || context.now.since(at.since) >= run.task_timeout(at.task) * 3 {
+                if is_lost || context.now.since(at.since) >= run.timeout_of(&at) * 3 {
                     run.revoke(number);
                     let state = &mut run.states[at.task as usize];
                     state.failures += 1;
                     // A lost answer says nothing about how long the task takes.
-                    state.timeouts += u32::from(!is_lost);
+                    state.timeouts = state.timeouts.max(at.timeouts + u32::from(!is_lost));
                     state.avoid = Some(at.node);
                     run.reassigned += 1;
                     self.awake = true;

@@ -96,6 +96,8 @@ pub(super) struct Running {
     pub since: Time,
     /// The bytes that have to cross the worker's link, unless they are too few to matter.
     pub fetches: u64,
+    /// How often the task had timed out when this attempt began. Another attempt that is lost with it must not give it more time.
+    pub timeouts: u32,
     /// The attempt is straggling, so another worker is asked as well.
     pub slow: bool,
 }
@@ -264,7 +266,9 @@ impl Run {
     pub fn start(&mut self, task: u32, node: NodeId, fetches: u64, now: Time) -> u32 {
         self.attempts += 1;
         self.began_at.get_or_insert(now);
-        self.running.insert(self.attempts, Running { task, node, since: now, fetches, slow: false });
+        let timeouts = self.states[task as usize].timeouts;
+        self.running
+            .insert(self.attempts, Running { task, node, since: now, fetches, timeouts, slow: false });
         self.states[task as usize].votes.ask(node);
         self.refresh(task);
         self.attempts
@@ -410,9 +414,9 @@ impl Run {
     }
 
     /// The straggler threshold. It doubles with each timeout, since some tasks really are long.
-    pub fn task_timeout(&self, task: u32) -> Duration {
-        let timeouts = self.states[task as usize].timeouts.min(8);
-        if task >= self.counting_tasks() {
+    pub fn timeout_of(&self, attempt: &Running) -> Duration {
+        let timeouts = attempt.timeouts.min(8);
+        if attempt.task >= self.counting_tasks() {
             let fetching = Duration::from_secs(self.reduction.partial_bytes() / SLOWEST_FETCH);
             return (REDUCE_TIMEOUT + fetching) * 2u32.pow(timeouts);
         }
