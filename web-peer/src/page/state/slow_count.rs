@@ -24,7 +24,11 @@ pub fn newest(model: &Model) -> Option<&Rc<Job>> {
 }
 
 pub fn stored_text(model: &Model) -> Option<DocumentId> {
-    model.documents.values().find(|text| text.is_sample()).map(|text| text.id)
+    model
+        .documents
+        .values()
+        .find(|text| text.name == TEXT_NAME && text.bytes == TEXT_BYTES)
+        .map(|text| text.id)
 }
 
 /// Unless it is `known`. `on_stored` gets the bytes so far.
