@@ -334,7 +334,7 @@ async fn no_stream_shows_a_link_what_is_hidden_from_it() {
 
     let mut shown = BTreeSet::new();
     for (link, path, stream, is_late) in streams {
-        let mut events = String::from_utf8(read_to_the_last_text(stream).await).unwrap();
+        let mut events = String::from_utf8_lossy(&read_to_the_last_text(stream).await).into_owned();
         // An early stream may have reported the table's first version while that was the current one.
         if !is_late && !link.hidden.contains(&"zzcell") {
             events = events.replace("zzoldcell", "").replace("zzoldcolumn", "");
