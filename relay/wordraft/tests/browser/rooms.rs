@@ -321,17 +321,16 @@ async fn a_stranger_who_has_closed_the_tab_can_still_be_removed() {
     let stranger = join(&phone, &over_plain_http(&address), "Stranger").await;
     stranger.joined().await;
     let link = stranger.run("return location.href").await;
-    stranger.goto("about:blank").await;
+    stranger.close().await;
     teacher.click("#door").await;
     teacher.element("#closed").await;
     teacher.click("#projector .title button").await;
 
     teacher.load_cluster_view().await;
-    teacher.element("#absent-guests li").await;
     remove(&teacher, "#absent-guests li").await;
     let is_logged = |line: &str| line.contains("link revoked").then_some(());
     relay.process().logged("the revocation", is_logged).await;
-    stranger.goto(link.as_str().unwrap()).await;
+    let stranger = phone.open(link.as_str().unwrap()).await;
     says(&stranger, "#refused", "revoked this link").await;
 }
 
