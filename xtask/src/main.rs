@@ -64,7 +64,7 @@ Outside CI, commands ask before they install a system package. --yes allows it i
   bench cluster [--rounds N] [--stored-mb N] [--uploaded-mb N] [--streamed-mb N]
                                counting on a cluster compared with `count --local`: speed, memory; 0 skips a part
   bench failover [--rounds N]  how long writes stall when the leader is killed, compared with etcd
-  bench writes [--rounds N] [--seconds N] [--value-bytes N]
+  bench writes [--rounds N] [--seconds N] [--value-bytes N] [--delete-after N]
                                durable writes per second of 1, 8 and 64 clients, compared with etcd
   bench writes --tabs [...]    the same in a cluster of three Chromium tabs
   bench growth [--texts N] [--text-bytes N] [--keys N] [--members N] [--words N]

@@ -56,9 +56,10 @@ async fn main() -> anyhow::Result<()> {
         }
         "writes" | "tabs" => {
             // As often at each of the three members.
-            let names = [("--rounds", 6), ("--seconds", 3), ("--value-bytes", 64)];
-            let [rounds, seconds, value_bytes] = numbers(options, 1, names)?;
-            let options = writes::Options { rounds, seconds: seconds as u64, value_bytes };
+            let names = [("--rounds", 6), ("--seconds", 3), ("--value-bytes", 64), ("--delete-after", 0)];
+            let [rounds, seconds, value_bytes, delete_after] = numbers(options, 1, names)?;
+            anyhow::ensure!(benchmark == "writes" || delete_after == 0, "tabs do not take --delete-after");
+            let options = writes::Options { rounds, seconds: seconds as u64, value_bytes, delete_after };
             if benchmark == "tabs" { tabs::report(&options).await } else { writes::report(&options).await }
         }
         unknown => bail!("there is no benchmark {unknown}"),

@@ -20,13 +20,16 @@ pub struct Options {
     pub rounds: usize,
     pub seconds: u64,
     pub value_bytes: usize,
+    /// A client deletes its keys each time that it has written them all this often. 0 means never.
+    pub delete_after: usize,
 }
 
 /// One client with its connection, and what it knows to be stored.
 struct Writer {
     name: usize,
     client: Client,
-    acknowledged: BTreeMap<String, Bytes>,
+    /// A deleted key has no value.
+    acknowledged: BTreeMap<String, Option<Bytes>>,
     writes: usize,
 }
 
@@ -106,13 +109,19 @@ impl Writer {
     }
 
     /// Writes one after the other until the time is up; how long each took.
-    async fn write(&mut self, until: Instant, value_bytes: usize) -> anyhow::Result<Vec<Duration>> {
+    async fn write(&mut self, until: Instant, options: &Options) -> anyhow::Result<Vec<Duration>> {
+        let &Options { value_bytes, delete_after, .. } = options;
         let mut took = Vec::new();
         while Instant::now() < until {
             let key = format!("{}-{}", self.name, self.writes % KEYS);
-            let value = Bytes::from(format!("{:0value_bytes$}", self.writes));
+            let deletes = delete_after > 0 && self.writes / KEYS % (delete_after + 1) == delete_after;
+            let value = (!deletes).then(|| Bytes::from(format!("{:0value_bytes$}", self.writes)));
+
             let sent = Instant::now();
-            self.client.put(&key, value.clone()).await?;
+            match &value {
+                Some(value) => self.client.put(&key, value.clone()).await?,
+                None => self.client.delete(&key).await?,
+            }
             took.push(sent.elapsed());
             self.acknowledged.insert(key, value);
             self.writes += 1;
@@ -123,7 +132,7 @@ impl Writer {
     async fn read_back(&mut self) -> anyhow::Result<usize> {
         for (key, value) in &self.acknowledged {
             let found = self.client.get(key).await?;
-            ensure!(found.as_ref() == Some(value), "{key} holds {found:?}, but {value:?} was acknowledged");
+            ensure!(found == *value, "{key} holds {found:?}, but {value:?} was acknowledged");
         }
         Ok(self.acknowledged.len())
     }
@@ -151,7 +160,7 @@ async fn round(writers: &mut [Writer], options: &Options) -> anyhow::Result<Samp
 
 /// All of them at once; how long each write took.
 async fn all(writers: &mut [Writer], until: Instant, options: &Options) -> anyhow::Result<Vec<Duration>> {
-    let took = writers.iter_mut().map(|writer| writer.write(until, options.value_bytes));
+    let took = writers.iter_mut().map(|writer| writer.write(until, options));
     Ok(try_join_all(took).await?.into_iter().flatten().collect())
 }
 

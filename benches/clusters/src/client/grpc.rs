@@ -27,6 +27,10 @@ struct PutRequest {
 struct PutResponse {}
 
 #[derive(Clone, PartialEq, Message)]
+struct DeleteRangeResponse {}
+
+/// A `DeleteRangeRequest` begins with the same field.
+#[derive(Clone, PartialEq, Message)]
 struct RangeRequest {
     #[prost(bytes = "bytes", tag = "1")]
     key: Bytes,
@@ -83,6 +87,12 @@ impl Grpc {
     pub async fn put(&mut self, key: &str, value: Bytes) -> Result<()> {
         let request = PutRequest { key: Bytes::copy_from_slice(key.as_bytes()), value };
         let PutResponse {} = self.call("/etcdserverpb.KV/Put", request).await?;
+        Ok(())
+    }
+
+    pub async fn delete(&mut self, key: &str) -> Result<()> {
+        let request = RangeRequest { key: Bytes::copy_from_slice(key.as_bytes()) };
+        let DeleteRangeResponse {} = self.call("/etcdserverpb.KV/DeleteRange", request).await?;
         Ok(())
     }
 

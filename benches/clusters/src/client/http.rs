@@ -46,6 +46,13 @@ impl Http {
         }
     }
 
+    pub async fn delete(&mut self, key: &str) -> Result<()> {
+        match self.send(Method::DELETE, key, Bytes::new()).await? {
+            (StatusCode::NO_CONTENT, _) => Ok(()),
+            other => bail!("{other:?}"),
+        }
+    }
+
     pub async fn get(&mut self, key: &str) -> Result<Option<Bytes>> {
         match self.send(Method::GET, key, Bytes::new()).await? {
             (StatusCode::OK, value) => Ok(Some(value)),

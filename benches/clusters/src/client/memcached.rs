@@ -33,6 +33,13 @@ impl Memcached {
         Ok(())
     }
 
+    pub async fn delete(&mut self, key: &str) -> Result<()> {
+        let (stream, line) = self.ask(format!("delete {key}\r\n").as_bytes()).await?;
+        ensure!(line == "DELETED", "{line}");
+        self.stream = Some(stream);
+        Ok(())
+    }
+
     pub async fn get(&mut self, key: &str) -> Result<Option<Bytes>> {
         let (mut stream, line) = self.ask(format!("get {key}\r\n").as_bytes()).await?;
         let value = match line.split(' ').collect::<Vec<_>>()[..] {

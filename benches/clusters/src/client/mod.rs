@@ -41,6 +41,15 @@ impl Client {
         }
     }
 
+    /// The key has to exist.
+    pub async fn delete(&mut self, key: &str) -> Result<()> {
+        match self {
+            Client::Wordraft(http) => http.delete(key).await,
+            Client::Memcached(memcached) => memcached.delete(key).await,
+            Client::Etcd(grpc) => grpc.delete(key).await,
+        }
+    }
+
     /// A linearizable read.
     pub async fn get(&mut self, key: &str) -> Result<Option<Bytes>> {
         match self {
