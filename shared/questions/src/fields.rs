@@ -1,39 +1,34 @@
-//! The order of a field's values, and the groups that they form. Years are often uncertain: `c. 1790`, `1790/91`, `[1790?]`.
+//! The order of a field's values, and the groups that they form.
 
 pub(crate) mod scale;
 mod typed;
 
 pub use scale::{Scale, compare_codes};
-pub use texts::normalised;
+pub use texts::{normalised, normalised_value};
 pub(crate) use typed::Field;
 pub use typed::FieldName;
 
 use std::collections::BTreeMap;
 use texts::dates::Interval;
-use texts::{Date, NUMBER_DIGITS_MAX};
-use unicode_normalization::UnicodeNormalization as _;
+use texts::{Date, Notation, Quantity, TypeTally};
 
-/// Words that may precede the number in a date. Months count by their first three letters too.
-const QUALIFIERS: &str = "about ad after approx around before c ca cca circa early etwa hacia late nach um v vers verso vor ok ок около";
-const MONTHS: &str = "january february march april may june july august september october november december";
-const ERAS_BEFORE_CHRIST: [&str; 5] = [" bc", " bce", " b.c.", "v. chr.", "av. j.-c."];
-
-/// Looks up a field, ignoring case, Unicode normalisation and surrounding space in its name.
+/// Looks up a field, ignoring case, Unicode normalisation and spacing in its name.
 pub fn value_of<'a>(fields: &'a BTreeMap<String, String>, name: &str) -> Option<&'a String> {
     fields.iter().find(|(known, _)| is_same_field(known, name)).map(|(_, value)| value)
 }
 
-/// Whether two names differ at most in case, Unicode normalisation and surrounding space.
+/// Whether two names differ at most in case, Unicode normalisation and spacing.
 pub fn is_same_field(one: &str, other: &str) -> bool {
     // A selection asks this of every text in the room, and folding is slow.
-    if one.is_ascii() && other.is_ascii() {
+    let is_simple = |name: &str| name.is_ascii() && !name.contains("  ");
+    if is_simple(one) && is_simple(other) {
         return one.trim().eq_ignore_ascii_case(other.trim());
     }
-    let folded = |name: &str| name.trim().nfc().collect::<String>().to_lowercase();
+    let folded = |name: &str| normalised_value(name).to_lowercase();
     folded(one) == folded(other)
 }
 
-/// Returns the number that a value stands for: the value itself, the year of a date, or the number that it starts with.
+/// Returns the number in a label that stands without its field. The values of a field are read by its [`Scale`].
 ///
 /// ```
 /// use questions::fields::number_of;
@@ -41,64 +36,30 @@ pub fn is_same_field(one: &str, other: &str) -> bool {
 /// assert_eq!(["c. 1790", "1790/91", "3 May 1790"].map(number_of), [Some(1790.0); 3]);
 /// assert_eq!(number_of("Catch-22"), None);
 /// ```
-pub fn number_of(value: &str) -> Option<f64> {
-    if let Some(number) = plain_number(value) {
-        return Some(number);
-    }
-
-    let value = value.to_lowercase();
-    let (before, rest) = value.split_at(value.find(|letter: char| letter.is_ascii_digit())?);
-    let is_qualifier =
-        |word: &str| word.is_empty() || QUALIFIERS.split(' ').any(|known| known == word) || is_month(word);
-    if !before.split(|letter: char| !letter.is_alphabetic()).all(is_qualifier) {
-        return None;
-    }
-
-    let numbers: Vec<&str> =
-        rest.split(|letter: char| !letter.is_ascii_digit()).filter(|it| !it.is_empty()).collect();
-    let [first, second, third] = [0, 1, 2].map(|at| numbers.get(at).and_then(|it| plain_number(it)));
-    let lengths: Vec<usize> = numbers.iter().map(|number| number.len()).collect();
-    let has_month = value.split(|letter: char| !letter.is_alphabetic()).any(is_month);
-
-    // The lengths of the runs of digits, and the sign after the first, tell the forms apart.
-    let number = match (&lengths[..], rest.as_bytes().get(lengths[0])) {
-        // `1790-05-03` gets a fraction, so that it sorts within its year.
-        ([4, 2, ..], Some(b'-')) if second? <= 12.0 => {
-            first? + (second? * 32.0 + third.unwrap_or(0.0)) / 1000.0
-        }
-        // `3.5.1790`
-        ([..=2, ..=2, 4, ..], _) => third?,
-        // `3 May 1790` and `5/1790`
-        ([..=2, 4], separator) if has_month || matches!(separator, Some(b'/' | b'.')) => second?,
-        // `3,5`
-        ([_, 1 | 2], Some(b',')) if !has_month => plain_number(&numbers.join("."))?,
-        // `12,000`
-        ([..=3, 3, ..], Some(b',')) => {
-            plain_number(&rest.split(|it: char| !it.is_ascii_digit() && it != ',').next()?.replace(',', ""))?
-        }
-        _ if rest.ends_with("century") => (first? - 1.0) * 100.0,
-        _ => first?,
-    };
-
-    let is_negative = before == "-" || ERAS_BEFORE_CHRIST.iter().any(|era| rest.ends_with(era));
-    Some(if is_negative { -number } else { number })
+pub fn number_of(label: &str) -> Option<f64> {
+    notation_of(&[label]).read(label).map(Quantity::position)
 }
 
 /// Returns the positions of sorted values on an axis, unless some have no number, share one, or are dates within a year.
 pub fn positions<'a>(values: impl Iterator<Item = &'a str>) -> Option<Vec<f64>> {
-    let position = |value| plain_number(value).or_else(|| number_of(value).filter(|it| it.fract() == 0.0));
-    values.map(position).collect::<Option<Vec<f64>>>().filter(|all| all.is_sorted_by(|one, next| one < next))
+    let values: Vec<&str> = values.collect();
+    let notation = notation_of(&values);
+    let position = |value: &&str| {
+        let Quantity { low, high, is_plain } = notation.read(value)?;
+        (low == high && (is_plain || low.fract() == 0.0)).then_some(low)
+    };
+    values
+        .iter()
+        .map(position)
+        .collect::<Option<Vec<f64>>>()
+        .filter(|all| all.is_sorted_by(|one, next| one < next))
 }
 
-fn is_month(word: &str) -> bool {
-    word.len() >= 3 && MONTHS.split(' ').any(|month| month.starts_with(word))
+fn notation_of(values: &[&str]) -> Notation {
+    TypeTally::of(&mut values.iter().map(|value| (*value, 1))).numbers.notation()
 }
 
-fn plain_number(value: &str) -> Option<f64> {
-    value.trim().parse().ok().filter(|number: &f64| number.is_finite())
-}
-
-/// Identifies a value, ignoring its case and the spelling of its number. Values with a number come first, by that number.
+/// Identifies a value, ignoring its case, its spacing and the spelling of its number. Values with a number come first, by that number.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ValueKey {
     place: Place,
@@ -119,14 +80,17 @@ enum Place {
 }
 
 impl ValueKey {
-    /// The key of a value.
+    /// The key of a value that stands without its field.
     pub fn of(value: &str) -> ValueKey {
+        Scale::default().key(value)
+    }
+
+    fn of_quantity(value: &str, quantity: Option<Quantity>) -> ValueKey {
         let ordered = |number: f64| number.abs().to_bits().cast_signed() * if number < 0.0 { -1 } else { 1 };
-        let is_long_id = value.len() > NUMBER_DIGITS_MAX && value.bytes().all(|byte| byte.is_ascii_digit());
-        let is_number = plain_number(value).is_some() && !is_long_id;
+        let is_plain = quantity.is_some_and(|quantity| quantity.is_plain);
         ValueKey {
-            place: number_of(value).map_or(Place::Nowhere, |number| Place::Number(ordered(number))),
-            text: if is_number { String::new() } else { value.to_lowercase() },
+            place: quantity.map_or(Place::Nowhere, |quantity| Place::Number(ordered(quantity.position()))),
+            text: if is_plain { String::new() } else { value.to_lowercase() },
         }
     }
 
@@ -159,8 +123,9 @@ mod tests {
             grouped(&["Joyce", "95", "austen", "joyce"].map(Some)),
             ["95[2]", "austen[3]", "Joyce[1, 4]"]
         );
-        let numbers = ["0", "-2.5", "1e1", "-0", "10", "-10"].map(Some);
-        assert_eq!(grouped(&numbers), ["-10[6]", "-2.5[2]", "0[1, 4]", "1e1[3, 5]"]);
+        let numbers = ["0", "-2.5", "1e+1", "-0", "10", "-10"].map(Some);
+        assert_eq!(grouped(&numbers), ["-10[6]", "-2.5[2]", "0[1, 4]", "1e+1[3, 5]"]);
+        assert_eq!(grouped(&["1E2", "10E1", "100"].map(Some)).len(), 3);
         assert!(grouped(&[]).is_empty());
     }
 
@@ -172,13 +137,6 @@ mod tests {
             ["800[4]", "1790[6]", "1790/91[5]", "c. 1790[2]", "1815[1]", "unknown[3]"]
         );
         assert_eq!(grouped(&["Zola", "Émile", "Austen"].map(Some)), ["Austen[3]", "Émile[2]", "Zola[1]"]);
-        let numbers =
-            ["[1790?]", "um 1790", "1790s", "3. Mai 1790", "3.5.1790", "Sept. 1790", "44 BC", "7a", "B12"];
-        let year = Some(1790.0);
-        assert_eq!(
-            numbers.map(number_of),
-            [year, year, year, year, year, year, Some(-44.0), Some(7.0), None]
-        );
     }
 
     #[test]

@@ -7,7 +7,7 @@ use api::{DocumentList, DocumentView, FieldSummary, TableShare, TableSummary, Va
 use base::ids::DocumentId;
 use base::limits;
 use node::api::ErrorCode;
-use questions::fields::{Scale, is_same_field, number_of, value_of};
+use questions::fields::{Scale, is_same_field, value_of};
 use questions::report::thousands;
 use questions::row_groups::{Item, RowList, Slot};
 use rows::Column;
@@ -249,11 +249,15 @@ fn summarise_field(name: &str, column: &Column, selected: &[bool]) -> Option<Fie
         FieldSummary { name: name.to_owned(), values: Vec::new(), other_values: 0, other_rows: 0 };
     if all.len() > VALUES_MAX {
         let others = match scale_of(name, &all.iter().map(|(value, _)| *value).collect::<Vec<_>>()) {
+            Scale::Dates(spelling) if spelling.rival().is_some() => {
+                all = by_day_as_written(&all, spelling);
+                if all.len() > VALUES_MAX { split_off_rare(&mut all, Scale::default()) } else { Vec::new() }
+            }
             Scale::Dates(spelling) => {
                 summary.values = take_periods(&mut all, spelling);
                 std::mem::take(&mut all)
             }
-            _ => split_off_rare(&mut all),
+            scale => split_off_rare(&mut all, scale),
         };
         summary.other_values = others.len();
         summary.other_rows = others.iter().map(|(_, rows)| rows).sum();
@@ -265,6 +269,16 @@ fn summarise_field(name: &str, column: &Column, selected: &[bool]) -> Option<Fie
 
 fn scale_of(name: &str, values: &[&str]) -> Scale {
     Scale::of(name, &TypeTally::of(&mut values.iter().map(|value| (*value, 1))))
+}
+
+/// Counts ambiguous dates under the first value of their day. Periods would hide from the page that it has to ask for their order.
+fn by_day_as_written<'a>(values: &[(&'a str, usize)], spelling: Spelling) -> Vec<(&'a str, usize)> {
+    let mut days = BTreeMap::new();
+    for (value, rows) in values {
+        let day = spelling.read(value).and_then(|date| Period::Day.around(date));
+        days.entry(day.ok_or(*value)).or_insert((*value, 0)).1 += rows;
+    }
+    days.into_values().collect()
 }
 
 /// Removes the dates, and counts them by the shortest period that gives few enough values.
@@ -291,13 +305,15 @@ fn take_periods(values: &mut Vec<(&str, usize)>, spelling: Spelling) -> Vec<Valu
 }
 
 /// Keeps the most frequent values, and the ends of the range of numbers.
-fn split_off_rare<'a>(values: &mut Vec<(&'a str, usize)>) -> Vec<(&'a str, usize)> {
+fn split_off_rare<'a>(values: &mut Vec<(&'a str, usize)>, scale: Scale) -> Vec<(&'a str, usize)> {
     values.select_nth_unstable_by_key(FREQUENT_VALUES, |(value, rows)| (Reverse(*rows), *value));
     let mut rare = values.split_off(FREQUENT_VALUES);
 
     for sign in [1.0, -1.0] {
-        let numbers =
-            rare.iter().enumerate().filter_map(|(at, (value, _))| Some((at, sign * number_of(value)?)));
+        let numbers = rare
+            .iter()
+            .enumerate()
+            .filter_map(|(at, (value, _))| Some((at, sign * scale.quantity(value)?.position())));
         if let Some((end, _)) = numbers.min_by(|one, other| one.1.total_cmp(&other.1)) {
             values.push(rare.swap_remove(end));
         }
@@ -325,6 +341,14 @@ mod tests {
         let is_listed = |number: usize| summary.values.iter().any(|it| it.value == number.to_string());
         assert!(is_listed(0) && is_listed(VALUES_MAX));
         assert_eq!(summary.values.len() + summary.other_rows, VALUES_MAX + 1);
+    }
+
+    #[test]
+    fn ambiguous_dates_stay_as_they_are_written() {
+        let time = |at: usize| format!("{:02}/03/2024 {:02}:{:02}", at / 1440 + 1, at / 60 % 24, at % 60);
+        let summary = summary_of((0..4 * 1440).map(time));
+        assert_eq!(summary.values.len(), 4);
+        assert_eq!(summary.values[1], ValueCount { value: "02/03/2024 00:00".to_owned(), rows: 1440 });
     }
 
     #[test]

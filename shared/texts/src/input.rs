@@ -20,7 +20,7 @@ pub mod workers;
 #[cfg_attr(feature = "libzstd", path = "input/libzstd.rs")]
 mod zstd;
 
-pub use characters::normalised;
+pub use characters::{normalised, normalised_value};
 pub use fraction::Fraction;
 pub use kind::{HEAD_BYTES, Kind, has_extension};
 pub use labels::Labels;

@@ -31,6 +31,26 @@ async fn a_trend_of_reviews_shows_the_share_that_mention_a_word_by_month() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_trend_asks_whether_the_day_or_the_month_comes_first() {
+    let relay = TestRelay::start(1).await;
+    relay.cluster().see_final_level().await;
+    let review = |at: usize| {
+        let month = at / 10 + 1;
+        let text = if at % 10 + 2 < month { "I want a refund" } else { "A calm flight" };
+        format!("01/{month:02}/2024,{text}\n")
+    };
+    let table = "date,text\n".to_owned() + &(0..120).map(review).collect::<String>();
+    relay.room().post("documents?name=reviews.csv&column=text&rows=true", table).await.unwrap().ok();
+
+    let browser = Browser::start().await;
+    let tab = browser.open(&format!("{}?trend=refund", relay.link())).await;
+    shows(&tab, "#trend .date-order", "Day first: 2024-02-01").await;
+    tab.click("#trend .date-order .dmy").await;
+    shows(&tab, "#trend .asked", "“refund” rises from 2024-01 to 2024-12").await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_french_text_gets_french_rules_and_a_search_names_what_it_misses() {
     let relay = TestRelay::start(1).await;
     relay.cluster().see_final_level().await;

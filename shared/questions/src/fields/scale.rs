@@ -1,20 +1,30 @@
 //! A field's type, which decides which of its values are the same and in which order they come.
 
-use super::{FieldName, Place, ValueKey};
+use super::typed::Stated;
+use super::{FieldName, Place, ValueKey, normalised_value};
+use crate::{Error, ErrorKind};
+use std::cell::LazyCell;
 use std::cmp::Ordering;
 use texts::dates::{DateTally, Spelling};
-use texts::{Codes, Date, Doubt, TypeTally, is_code};
+use texts::{Calendar, Codes, Date, Doubt, Notation, Quantity, TypeTally, is_code};
 
 /// How the values of a field are read. Grouping, sorting and selecting all use it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scale {
     /// In the order of time.
     Dates(Spelling),
     /// Part by part, so `2.10` follows `2.9`.
     Codes,
+    /// In the order of the months or the weekdays that they name.
+    Calendar(Calendar),
     /// As numbers where they have one, and otherwise as words.
-    #[default]
-    Plain,
+    Plain(Notation),
+}
+
+impl Default for Scale {
+    fn default() -> Scale {
+        Scale::Plain(Notation::default())
+    }
 }
 
 /// Returns the tally of a field's values among all texts, also those that are not selected.
@@ -26,7 +36,7 @@ impl Scale {
         match values.codes(name) {
             Codes::Certain | Codes::Likely(_) => Scale::Codes,
             _ if values.dates.are_dates() => Scale::Dates(values.dates.spelling()),
-            _ => Scale::Plain,
+            _ => values.calendar().map_or_else(|| Scale::Plain(values.numbers.notation()), Scale::Calendar),
         }
     }
 
@@ -37,21 +47,33 @@ impl Scale {
         everywhere: Everywhere<'_>,
     ) -> (Scale, Option<String>) {
         let name = field.name;
-        if let Some(stated) = field.stated {
-            return (stated, None);
+        let all = LazyCell::new(everywhere);
+        let notation =
+            || if selected.numbers.is_open() { &all.numbers } else { &selected.numbers }.notation();
+        match field.stated {
+            Some(Stated::Code) => return (Scale::Codes, None),
+            Some(Stated::Number) => return (Scale::Plain(notation()), None),
+            Some(Stated::Mark(mark)) => return (Scale::Plain(notation().with_mark(mark)), None),
+            None => {}
         }
         if let Some(order) = field.order {
-            return (Scale::Dates(order.into()), None);
+            return (Scale::Dates(selected.dates.spelling().in_order(order)), None);
         }
-        if field.period.is_some() || matches!(Scale::of(name, selected), Scale::Dates(_)) {
+
+        let own = Scale::of(name, selected);
+        if field.period.is_some() || matches!(own, Scale::Dates(_)) {
             return (Scale::Dates(spelling_of(&selected.dates, everywhere)), None);
         }
+        // Whether May is a month must not depend on whether Zoe is selected.
+        if let Scale::Calendar(_) = own {
+            return (all.calendar().map_or_else(Scale::default, Scale::Calendar), None);
+        }
         if !matches!(selected.codes(name), Codes::Open | Codes::Likely(_)) {
-            return (Scale::of(name, selected), None);
+            return (if own == Scale::Codes { own } else { Scale::Plain(notation()) }, None);
         }
 
         // Whether 2.9 is a version must not depend on whether 2.10 is selected.
-        match everywhere().codes(name) {
+        match all.codes(name) {
             Codes::Certain => (Scale::Codes, None),
             Codes::Likely(value) => {
                 let guess = format!(
@@ -59,18 +81,39 @@ impl Scale {
                 );
                 (Scale::Codes, Some(guess))
             }
-            _ => (Scale::Plain, None),
+            _ => (Scale::Plain(notation()), None),
         }
     }
 
     /// A value that is not of this type sorts after those that are.
     pub fn key(self, value: &str) -> ValueKey {
+        let value = &normalised_value(value);
         let typed = match self {
             Scale::Dates(spelling) => Date::read(value, spelling).map(ValueKey::of_date),
             Scale::Codes if is_code(value) => Some(code_key(value)),
-            Scale::Codes | Scale::Plain => None,
+            Scale::Codes | Scale::Calendar(_) | Scale::Plain(_) => None,
         };
-        typed.unwrap_or_else(|| ValueKey::of(value))
+        typed.unwrap_or_else(|| ValueKey::of_quantity(value, self.quantity(value)))
+    }
+
+    /// The numbers that a value stands for. Those of months and weekdays count from 1.
+    pub fn quantity(self, value: &str) -> Option<Quantity> {
+        match self {
+            Scale::Calendar(calendar) => {
+                calendar.read(value).map(|number| Quantity { is_plain: true, ..Quantity::at(number.into()) })
+            }
+            Scale::Plain(notation) => notation.read(value),
+            Scale::Dates(_) | Scale::Codes => Notation::default().read(value),
+        }
+    }
+
+    /// The number that the bound of a range stands for.
+    pub fn bound(self, text: &str) -> Option<f64> {
+        match self {
+            Scale::Calendar(calendar) => calendar.read(text).or_else(|| text.parse().ok()).map(f64::from),
+            Scale::Plain(notation) => notation.bound(text),
+            Scale::Dates(_) | Scale::Codes => Notation::default().bound(text),
+        }
     }
 }
 
@@ -110,10 +153,25 @@ pub fn compare_codes(value: &str, bound: &str) -> Option<Ordering> {
 /// The warning for values that are the same by their type.
 pub(crate) fn merged(name: &str, scale: Scale, one: &str, other: &str) -> String {
     let warning = format!("different spellings of {name} count as one, such as “{one}” and “{other}”");
-    if scale == Scale::Plain && is_code(one) && is_code(other) {
+    if matches!(scale, Scale::Plain(_)) && is_code(one) && is_code(other) {
         return format!("{warning}. For versions or ids, write {name}:code instead of {name}");
     }
     warning
+}
+
+/// The warning for a result that would be another with the `rival` notation.
+pub(crate) fn doubtful_mark(name: &str, rival: Notation) -> String {
+    let mark = rival.mark.as_str();
+    format!(
+        "the numbers of {name} are ambiguous. If they have a decimal {mark}, write {name}:{mark} instead of {name}"
+    )
+}
+
+/// The refusal of a result that would be another with the `rival` order of day and month.
+pub(crate) fn ambiguous_dates(name: &str, spelling: Spelling, rival: Spelling) -> Error {
+    let [one, other] = [spelling, rival].map(|it| it.order.as_str());
+    let message = format!("the dates are ambiguous: write {name}:{one} or {name}:{other} instead of {name}");
+    ErrorKind::Invalid.error(message, "the letters give the order of day, month and year")
 }
 
 /// The warning for a date whose year may be wrong.
@@ -125,7 +183,7 @@ pub(crate) fn doubtful_year(field: FieldName<'_>, value: &str, date: &Date) -> O
         Doubt::MayBeDay => Some(format!(
             "the dates are ambiguous: “{value}” is taken for {month}, but may be a day without its year. If it is a month, write {name}:ymd instead of {name}"
         )),
-        Doubt::Future => Some(format!(
+        Doubt::Century => Some(format!(
             "the {name} “{value}” is taken for {month}. If that is wrong, write its year in full, in the Gregorian calendar"
         )),
     }

@@ -1,7 +1,7 @@
 //! A field as a question uses it. Its type is decided from its values each time, so nothing about it is stored.
 
-use super::scale::{Scale, doubtful_year, merged};
-use super::{ValueKey, normalised, number_of};
+use super::scale::{Scale, ambiguous_dates, doubtful_mark, doubtful_year, merged};
+use super::{ValueKey, normalised_value};
 use crate::report::counted;
 use crate::row_groups::{Item, Rows};
 use crate::{Corpus, Error, ErrorKind};
@@ -9,7 +9,7 @@ use rows::Column;
 use search::collation::name_key;
 use std::collections::BTreeMap;
 use texts::dates::{DateOrder, Interval, Period, Spelling};
-use texts::{Date, TypeTally};
+use texts::{Date, DecimalMark, TypeTally, is_code};
 
 /// More would be mostly empty, as after a mistyped year.
 const PERIODS_MAX: usize = 20_000;
@@ -21,8 +21,22 @@ const STRAY_RATIO: usize = 20;
 /// Texts are rarely about this year or later ones.
 const FUTURE_YEAR: &str = "2040";
 
-/// The options that state a type. Neither goes with another option.
-const STATED: [(&str, Scale); 2] = [("code", Scale::Codes), ("number", Scale::Plain)];
+/// The options that state a type. None goes with another option.
+const STATED: [(&str, Stated); 4] = [
+    ("code", Stated::Code),
+    ("number", Stated::Number),
+    ("point", Stated::Mark(DecimalMark::Point)),
+    ("comma", Stated::Mark(DecimalMark::Comma)),
+];
+
+/// What the user says that the values of a field are.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Stated {
+    Code,
+    Number,
+    /// Numbers with this decimal mark.
+    Mark(DecimalMark),
+}
 
 /// A field's name with its options, as in `date:dmy:month`.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -33,8 +47,8 @@ pub struct FieldName<'a> {
     pub order: Option<DateOrder>,
     /// The period by which its dates are grouped.
     pub period: Option<Period>,
-    /// Set by `:code` and `:number`.
-    pub(crate) stated: Option<Scale>,
+    /// Set by options such as `:code`.
+    pub(crate) stated: Option<Stated>,
 }
 
 impl<'a> FieldName<'a> {
@@ -51,10 +65,10 @@ impl<'a> FieldName<'a> {
                 Period::ALL.iter().find(|(known, _)| parsed.period.is_none() && is_it(known))
             {
                 parsed.period = Some(*period);
-            } else if let Some((_, scale)) =
+            } else if let Some((_, stated)) =
                 STATED.iter().find(|(known, _)| parsed.name == written && is_it(known))
             {
-                return FieldName { name, stated: Some(*scale), ..parsed };
+                return FieldName { name, stated: Some(*stated), ..parsed };
             } else {
                 break;
             }
@@ -92,7 +106,7 @@ impl Field {
             && exists(known)
             && !exists(name.name)
         {
-            let hint = "dates can be grouped by day, week, month, quarter or year, and be read as dmy, mdy or ymd. Digits can be a code or a number";
+            let hint = "dates can be grouped by day, week, month, quarter or year, and be read as dmy, mdy or ymd. Digits can be a code, or a number with a decimal point or comma";
             return Err(ErrorKind::Invalid
                 .error(format!("a field has no option \"{option:.40}\""), hint)
                 .into());
@@ -117,7 +131,7 @@ impl Field {
     #[cfg(test)]
     pub fn plain(values: Vec<Option<String>>) -> Field {
         let name = FieldName::parse("", &|_| true);
-        Field::of("", &values, None).typed(name, Scale::Plain, &TypeTally::default(), &|_| {}).unwrap()
+        Field::of("", &values, None).typed(name, Scale::default(), &TypeTally::default(), &|_| {}).unwrap()
     }
 
     /// `of_texts` has the value of each text that is not a row.
@@ -130,7 +144,7 @@ impl Field {
             codes: Vec::new(),
             values: Vec::new(),
             keys: Vec::new(),
-            scale: Scale::Plain,
+            scale: Scale::default(),
             period: None,
             periods: Vec::new(),
         };
@@ -176,7 +190,13 @@ impl Field {
         } else {
             self.keys = self.values.iter().map(|value| Some(scale.key(value.written.as_ref()?))).collect();
             let is_unread = |(value, _): &(&str, usize)| tally.dates.spelling().read(value).is_none();
-            if scale == Scale::Plain
+            if let Scale::Plain(notation) = scale
+                && let Some(rival) = notation.rival(false)
+                && !self.has_same_groups(|value| Some(Scale::Plain(rival).key(value)))
+            {
+                warn(doubtful_mark(name, rival));
+            }
+            if matches!(scale, Scale::Plain(_))
                 && tally.has_unread_dates()
                 && let Some((example, _)) = self.given().find(is_unread)
             {
@@ -199,16 +219,13 @@ impl Field {
         warn: &dyn Fn(String),
     ) -> Result<(), Error> {
         let FieldName { name, order, period, .. } = field;
-        if let Some(warning) = self.given().find_map(|(value, _)| ambiguity(name, value, spelling)) {
-            warn(warning);
-        }
-
         let mut doubt = None;
-        let mut key_of = |value: &str| {
+        let mut key_of = |value: &str, spelling: Spelling| {
             // An order that the user has stated is not swapped for single values.
-            let date =
-                Date::read(value, spelling).filter(|_| order.is_none_or(|order| order.read(value).is_some()));
-            let Some(date) = date else { return period.is_none().then_some(ValueKey::of(value)) };
+            let fits = || order.is_none_or(|order| order.read(value).is_some());
+            let Some(date) = Date::read(value, spelling).filter(|_| fits()) else {
+                return period.is_none().then(|| ValueKey::of(value));
+            };
             if doubt.is_none() {
                 doubt = doubtful_year(field, value, &date);
             }
@@ -217,7 +234,12 @@ impl Field {
                 None => Some(ValueKey::of_date(date)),
             }
         };
-        self.keys = self.values.iter().map(|value| key_of(value.written.as_ref()?)).collect();
+        self.keys = self.values.iter().map(|value| key_of(value.written.as_ref()?, spelling)).collect();
+        if let Some(rival) = spelling.rival()
+            && !self.has_same_groups(|value| key_of(value, rival))
+        {
+            return Err(ambiguous_dates(name, spelling, rival));
+        }
         let dates: Vec<_> = self.keys.iter().map(|key| key.as_ref()?.date()).collect();
 
         let unread = self.values.iter().zip(&dates).filter(|(_, date)| date.is_none());
@@ -244,6 +266,17 @@ impl Field {
         Ok(())
     }
 
+    /// Whether another reading of the values gives the same groups, with the same names and in the same order.
+    fn has_same_groups(&self, mut other_key: impl FnMut(&str) -> Option<ValueKey>) -> bool {
+        let others = self.values.iter().map(|value| other_key(value.written.as_ref()?));
+        let mut pairs: Vec<_> = self.keys.iter().zip(others).collect();
+        if self.has_periods() {
+            return pairs.iter().all(|(own, other)| *own == other);
+        }
+        pairs.sort_unstable();
+        pairs.is_sorted_by(|one, next| one.0.cmp(next.0) == one.1.cmp(&next.1))
+    }
+
     /// Two values that are the same by their type. Those of a period are meant to be.
     fn two_spellings(&self) -> Option<[&str; 2]> {
         let mut seen = BTreeMap::new();
@@ -251,7 +284,7 @@ impl Field {
         keys.zip(&self.values).find_map(|(key, value)| {
             let value = value.written.as_deref()?;
             let first = *seen.entry(key).or_insert(value);
-            (first != value && normalised(first) != normalised(value)).then_some([first, value])
+            (first != value && normalised_value(first) != normalised_value(value)).then_some([first, value])
         })
     }
 
@@ -264,7 +297,9 @@ impl Field {
 
     /// Whether this is a value that others follow or precede.
     pub fn is_ordered(&self, value: &str) -> bool {
-        self.has_dates() || number_of(value).is_some()
+        self.has_dates()
+            || self.scale.quantity(value).is_some()
+            || self.scale == Scale::Codes && is_code(value)
     }
 
     pub fn has_dates(&self) -> bool {
@@ -324,7 +359,7 @@ fn all_periods(period: Period, dates: &[Option<Interval>]) -> Vec<Interval> {
     all.take_while(|date| Some(date) <= last).take(PERIODS_MAX + 1).collect()
 }
 
-/// Finds a mistyped year, or one of two digits in the wrong century. It lies beyond a long gap, and is rare or in the future.
+/// Finds a mistyped year. It lies beyond a long gap, and is rare or in the future.
 fn stray(name: &str, values: &[Value], dates: &[Option<Interval>]) -> Option<String> {
     let dated = dates
         .iter()
@@ -343,15 +378,6 @@ fn stray(name: &str, values: &[Value], dates: &[Option<Interval>]) -> Option<Str
     let (date, value, _) = if is_future || before > after { dated[at] } else { dated[at - 1] };
     let year = Period::Year.label(date);
     (is_rare || is_future).then(|| format!("the {name} “{value}” is taken for {year}, far from the others"))
-}
-
-fn ambiguity(name: &str, value: &str, spelling: Spelling) -> Option<String> {
-    let rival = spelling.rival()?;
-    let taken = Period::Day.label(spelling.read(value)?);
-    let other = Period::Day.label(rival.read(value)?);
-    (taken != other).then(|| {
-        format!("the dates are ambiguous: {value} is taken for {taken}. For {other}, write {name}:{} instead of {name}", rival.order.as_str())
-    })
 }
 
 #[cfg(test)]
@@ -388,16 +414,52 @@ mod tests {
 
     #[test]
     fn a_date_far_from_the_others_is_reported() {
-        let (_, warning) = steps("key", &["17-Oct-72\tfog", "17-Oct-70\tfog", "17-Oct-65\tfog"]).unwrap();
-        assert!(warning.contains("“17-Oct-65” is taken for 2065"), "{warning}");
+        let (_, warning) = steps("key", &["17-Oct-72\tfog", "17-Oct-70\tfog", "17-Oct-2065\tfog"]).unwrap();
+        assert!(warning.contains("“17-Oct-2065” is taken for 2065"), "{warning}");
     }
 
     #[test]
-    fn an_ambiguous_order_is_reported_and_can_be_given() {
-        let texts = ["03/04/2024\tfog"];
-        let (guessed, warning) = steps("key:month", &texts).unwrap();
-        assert!(guessed == "2024-03 1/1" && warning.contains("For 2024-04-03, write key:dmy"), "{warning}");
-        assert_eq!(steps("key:dmy:month", &texts), Ok(("2024-04 1/1".into(), String::new())));
+    fn a_grouping_that_depends_on_the_order_of_day_and_month_is_refused() {
+        let texts = ["03/04/2024\tfog", "04/03/2024\tsun"];
+        for by in ["key", "key:month"] {
+            assert!(steps(by, &texts).unwrap_err().contains("key:mdy or key:dmy"), "{by}");
+        }
+        assert_eq!(steps("key:dmy:month", &texts), Ok(("2024-03 0/1, 2024-04 1/1".into(), String::new())));
+        assert_eq!(steps("key:year", &texts), Ok(("2024 1/2".into(), String::new())));
+        assert_eq!(
+            steps("key", &["01/03/2024\tfog", "01/02/2024\tsun"]).unwrap().0,
+            "01/02/2024 0/1, 01/03/2024 1/1"
+        );
+    }
+
+    /// The steps for these values, and the warnings.
+    fn order_of(by: &str, values: &str) -> (String, String) {
+        let texts: Vec<String> = values.split('|').map(|value| format!("{value}\tfog")).collect();
+        let (steps, warnings) = steps(by, &texts.iter().map(String::as_str).collect::<Vec<_>>()).unwrap();
+        (steps.replace(" 1/1", "").replace(", ", "|"), warnings)
+    }
+
+    #[test]
+    fn groups_come_in_the_order_of_their_whole_column() {
+        for (values, expected) in [
+            ("1.200,50|950,00|12.000,00", "950,00|1.200,50|12.000,00"),
+            ("1.200.000|950|12.500", "950|12.500|1.200.000"),
+            ("3M|950|1.2K", "950|1.2K|3M"),
+            ("April|January|March", "January|March|April"),
+            ("Friday|Sunday|Monday", "Monday|Friday|Sunday"),
+            ("May|Zoe|April|June", "April|June|May|Zoe"),
+            ("65+|18-24|Under 18", "Under 18|18-24|65+"),
+            ("Br\u{e9}hat|Bre\u{301}hat|Oban", "Br\u{e9}hat 2/2|Oban"),
+        ] {
+            assert_eq!(order_of("key", values), (expected.to_owned(), String::new()));
+        }
+    }
+
+    #[test]
+    fn a_doubtful_decimal_mark_is_reported_and_can_be_stated() {
+        let (guessed, warning) = order_of("key", "2|1,125");
+        assert!(guessed == "2|1,125" && warning.contains("write key:comma"), "{guessed}: {warning}");
+        assert_eq!(order_of("key:comma", "2|1,125"), ("1,125|2".to_owned(), String::new()));
     }
 
     #[test]
@@ -421,7 +483,8 @@ mod tests {
             ("17 ตุลาคม 2566", "could not be placed in time"),
             ("October 17", "could not be placed in time"),
             ("14-Nov", "may be a day without its year"),
-            ("17/10/66", "is taken for 2066-10"),
+            ("17/10/2566", "is taken for 2566-10"),
+            ("17 Oct 36", "is taken for 1936-10"),
         ] {
             let (_, warning) = steps("key", &[&format!("{value}\tfog")]).unwrap();
             assert!(warning.contains(expected), "{value}: {warning}");

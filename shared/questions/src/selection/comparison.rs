@@ -2,16 +2,20 @@
 
 use super::RoomFields;
 use super::span::Span;
-use crate::fields::scale::{Scale, compare_codes, doubtful_year, merged, spelling_of};
-use crate::fields::{FieldName, normalised, number_of};
+use crate::fields::scale::{
+    Scale, ambiguous_dates, compare_codes, doubtful_mark, doubtful_year, merged, spelling_of,
+};
+use crate::fields::{FieldName, ValueKey, normalised_value};
 use crate::{Error, ErrorKind};
 use search::collation::compare_names;
 use std::cmp::Ordering;
 use texts::dates::{DateOrder, DateTally, Spelling};
-use texts::{Date, TypeTally, is_code};
+use texts::{Date, Quantity, TypeTally, is_code};
 
 /// A smaller number in a field of dates is no year. It may be the day of a date that was not read.
 const YEAR_MIN: f64 = 100.0;
+/// A user who gives such a bound may take `1.125` for a number of this size.
+const THOUSAND: f64 = 1000.0;
 
 /// A value of a field, or the lack of one, with the number of texts that it stands for.
 pub(super) type Value<'a> = (Option<&'a str>, usize);
@@ -37,6 +41,12 @@ impl Relation {
             Relation::Below => order.is_lt(),
             Relation::AtMost => order.is_le(),
         }
+    }
+
+    /// Whether `18-24` is below 20 is unknown.
+    fn holds_for_quantity(self, Quantity { low, high, .. }: Quantity, bound: f64) -> Truth {
+        let [of_low, of_high] = [low, high].map(|end| end.partial_cmp(&bound).map(|order| self.holds(order)));
+        of_low.filter(|_| of_low == of_high)
     }
 
     /// `<=2023` includes all of that year. Whether `2023` is before June 2023 is unknown.
@@ -90,7 +100,7 @@ impl<'a> Comparison<'a> {
     }
 
     fn equal_to(&mut self, bound: &str) -> Vec<Truth> {
-        let scale = if self.scale == Scale::Codes { Scale::Codes } else { Scale::Plain };
+        let scale = if matches!(self.scale, Scale::Dates(_)) { Scale::default() } else { self.scale };
         let wanted = scale.key(bound);
 
         // A user who writes 7 for 007 is not surprised, but one who writes 2.10 may not mean 2.1.
@@ -100,10 +110,12 @@ impl<'a> Comparison<'a> {
         let mut first = Some(bound.to_owned()).filter(|bound| may_be_version(bound));
         let mut other = None;
         let truths = self.each(|value| {
-            let value = normalised(value);
-            let is_equal = scale.key(&value) == wanted;
-            if is_equal && *first.get_or_insert_with(|| value.clone()) != value {
-                other.get_or_insert(value);
+            let is_equal = scale.key(value) == wanted;
+            if is_equal {
+                let value = normalised_value(value);
+                if *first.get_or_insert_with(|| value.clone()) != value {
+                    other.get_or_insert(value);
+                }
             }
             Some(is_equal)
         });
@@ -121,14 +133,14 @@ impl<'a> Comparison<'a> {
         }
 
         let has_unread_dates = self.tally.has_unread_dates();
-        if let Ok(number) = bound.parse::<f64>() {
-            let least = if has_unread_dates && is_year(bound) { YEAR_MIN } else { f64::MIN };
-            let truths = self.each(|value| self.compare_number(value, number, least));
+        let least = if has_unread_dates && is_year(bound) { YEAR_MIN } else { f64::MIN };
+        if let Some(truths) = self.by_numbers(self.scale, bound, least) {
             self.warnings.extend(self.doubt_about_versions(bound, &truths));
+            self.warnings.extend(self.doubt_about_mark(bound, &truths, least));
             return truths;
         }
 
-        if has_unread_dates || self.tally.are_numbers() || self.scale == Scale::Codes {
+        if has_unread_dates || self.tally.are_numbers() || !matches!(self.scale, Scale::Plain(_)) {
             let name = self.field.name;
             self.warnings.push(format!(
                 "“{bound}” is not a date or a number, so {name} is compared with it alphabetically"
@@ -136,7 +148,7 @@ impl<'a> Comparison<'a> {
         }
         let bound = bound.to_lowercase();
         self.each(|value| {
-            let text = normalised(value).to_lowercase();
+            let text = normalised_value(value).to_lowercase();
             Some(relation.holds(compare_names(&text, &bound).then_with(|| text.cmp(&bound))))
         })
     }
@@ -158,9 +170,22 @@ impl<'a> Comparison<'a> {
         differs.then_some(warning)
     }
 
-    fn compare_number(&self, value: &str, bound: f64, least: f64) -> Truth {
-        let number = number_of(&normalised(value)).filter(|number| *number >= least)?;
-        Some(self.relation.holds(number.partial_cmp(&bound)?))
+    /// The warning if the decimal mark is a guess, and the other one gives another result.
+    fn doubt_about_mark(&self, bound: &str, truths: &[Truth], least: f64) -> Option<String> {
+        let Scale::Plain(notation) = self.scale else { return None };
+        let rival = notation.rival(notation.bound(bound)?.abs() >= THOUSAND)?;
+        let differs = self.by_numbers(Scale::Plain(rival), bound, least)? != truths;
+        differs.then(|| doubtful_mark(self.field.name, rival))
+    }
+
+    /// `None` if the bound is no number on this scale.
+    fn by_numbers(&self, scale: Scale, bound: &str, least: f64) -> Option<Vec<Truth>> {
+        let bound = scale.bound(bound)?;
+        Some(self.each(|value| self.compare_number(scale.quantity(value), bound, least)))
+    }
+
+    fn compare_number(&self, value: Option<Quantity>, bound: f64, least: f64) -> Truth {
+        self.relation.holds_for_quantity(value.filter(|value| value.position() >= least)?, bound)
     }
 
     /// `None` unless the field or the bound calls for a comparison of dates.
@@ -174,21 +199,22 @@ impl<'a> Comparison<'a> {
 
         let names_a_date =
             self.relation != Relation::Equal && of_bound.are_dates() && bound.parse::<f64>().is_err();
+        let names_their_year = own.may_be_dates() && is_year(bound) && suggests_dates(name);
         let spelling = match self.scale {
             Scale::Dates(spelling) => spelling,
-            Scale::Plain if names_a_date || own.may_be_dates() && is_year(bound) && suggests_dates(name) => {
-                spelling_of(own, &|| self.all.tally(name))
-            }
-            Scale::Plain | Scale::Codes => return None,
+            Scale::Plain(_) if names_a_date || names_their_year => spelling_of(own, &|| self.all.tally(name)),
+            // Microseconds have as many digits as ids.
+            Scale::Codes if names_a_date && own.may_be_dates() || names_their_year => own.spelling(),
+            Scale::Plain(_) | Scale::Codes | Scale::Calendar(_) => return None,
         };
 
         // The bound is spelt like the field, unless the field says nothing about the order, as ISO dates do.
         let has_order =
             |(value, _): (&str, usize)| DateOrder::DayFirst.read(value) != DateOrder::MonthFirst.read(value);
         let says_nothing = order.is_none()
-            && spelling == DateTally::default().spelling()
+            && spelling == spelling.ordered_like(DateTally::default().spelling())
             && !given(self.values).any(has_order);
-        Some(if says_nothing { of_bound.spelling() } else { spelling })
+        Some(if says_nothing { spelling.ordered_like(of_bound.spelling()) } else { spelling })
     }
 
     /// `None` if the bound is a word or a number that is no date.
@@ -204,13 +230,7 @@ impl<'a> Comparison<'a> {
         let differs =
             |rival: &Spelling| self.in_time(bound, *rival).is_some_and(|(other, _)| other != truths);
         if let Some(rival) = spelling.rival().filter(differs) {
-            let name = self.field.name;
-            let [one, other] = [spelling, rival].map(|it| it.order.as_str());
-            let message =
-                format!("the dates are ambiguous: write {name}:{one} or {name}:{other} instead of {name}");
-            return Err(
-                ErrorKind::Invalid.error(message, "the letters give the order of day, month and year")
-            );
+            return Err(ambiguous_dates(self.field.name, spelling, rival));
         }
         self.warnings.extend(doubt);
         Ok(Some(truths))
@@ -255,8 +275,10 @@ impl<'a> Comparison<'a> {
     /// Among dates, `c. 1790` can still be compared with a year.
     fn compare_unread(&self, value: &str, bound: &str) -> Truth {
         match self.relation {
-            Relation::Equal => Some(Scale::Plain.key(value) == Scale::Plain.key(bound)),
-            Relation::Below | Relation::AtMost => self.compare_number(value, bound.parse().ok()?, YEAR_MIN),
+            Relation::Equal => Some(ValueKey::of(value) == ValueKey::of(bound)),
+            Relation::Below | Relation::AtMost => {
+                self.compare_number(Scale::default().quantity(value), bound.parse().ok()?, YEAR_MIN)
+            }
         }
     }
 }

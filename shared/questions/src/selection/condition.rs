@@ -3,7 +3,7 @@
 use super::RoomFields;
 use super::comparison::{Comparison, Relation, Truth, Value};
 use super::quoted::{Quoted, SIGNS, split};
-use crate::fields::{FieldName, normalised, value_of};
+use crate::fields::{FieldName, normalised_value, value_of};
 use crate::{Error, ErrorKind};
 use std::collections::BTreeMap;
 
@@ -75,7 +75,7 @@ impl Condition {
         Some(Condition {
             name: name.trim().to_owned(),
             operator,
-            value: normalised(&rest[operator.sign.len()..]),
+            value: normalised_value(&rest[operator.sign.len()..]),
             unquoted: Quoted::read(text).filter(fits).map(|quoted| (quoted.name, quoted.values)),
             is_literal: false,
         })
@@ -137,8 +137,8 @@ impl Condition {
     /// What the field is compared with. A range has one bound.
     pub(super) fn bounds(&self, all: RoomFields<'_>) -> Vec<String> {
         match self.unquoted_in(all) {
-            Some((_, values)) => values.iter().map(|value| normalised(value)).collect(),
-            None if self.has_alternatives(all) => self.value.split(OR).map(normalised).collect(),
+            Some((_, values)) => values.iter().map(|value| normalised_value(value)).collect(),
+            None if self.has_alternatives(all) => self.value.split(OR).map(normalised_value).collect(),
             None => vec![self.value.clone()],
         }
     }
@@ -152,7 +152,7 @@ impl Condition {
             return false;
         }
         let whole = self.value.to_lowercase();
-        !all.has_value(self.field_in(all).name, &|value| normalised(value).to_lowercase() == whole)
+        !all.has_value(self.field_in(all).name, &|value| normalised_value(value).to_lowercase() == whole)
     }
 
     /// The condition for a deletion or for new fields, which no guess may widen.
@@ -186,7 +186,7 @@ impl Condition {
         let bounds = self.bounds(all);
         let mut other = None;
         for ((value, _), truth) in values.iter().zip(truths) {
-            let is_written = value.is_some_and(|value| bounds.contains(&normalised(value)));
+            let is_written = value.is_some_and(|value| bounds.contains(&normalised_value(value)));
             if *truth == Some(true) && !is_written {
                 other = other.or(*value);
             }
@@ -369,7 +369,38 @@ mod tests {
         check("date>2003", "17 ตุลาคม 2566|3 มกราคม 2567", "--", "2 values");
         check("date>2024-01", "17/10/2566", "x", "is taken for 2566-10");
         check("date>2013", "14-Nov|12-Dec", "x-", "may be a day without its year");
-        check("date>3,5", "3|4", "-x", "alphabetically");
+        check("date>many", "3|4", "--", "alphabetically");
+        check("date<20", "10-17|18-24|25-34", "x--", "such as “18-24”");
+        check("date<100", "500 g|50 g|2 kg", "-x-", "such as “2 kg”");
+    }
+
+    #[test]
+    fn a_bound_may_be_plain_or_spelt_like_its_column() {
+        check("date>0.5", "-0,3182|0,125|0,6369", "--x", "");
+        check("date>3,5", "3|4", "-x", "");
+        check("date>1.125", "1,1|1,25", "-x", "");
+        check("date>=1.200", "950,00|1.200,50", "-x", "");
+        check("date=1200.5", "950,00|1.200,50", "-x", "");
+        check("date<100", "12|950|1.2K|3M", "x---", "");
+        check("date>=1K", "950|1200", "-x", "");
+        check("date=1E2", "1E2|10E1|100", "x--", "");
+        check("date<March", "Januar|April|Februar", "x-x", "");
+        check("date>Friday", "Mo|Sa|Do", "-x-", "");
+        check("date>=2024-02-01", "1705320000000000|1707998400000000", "-x", "");
+    }
+
+    #[test]
+    fn a_doubtful_decimal_mark_is_reported_if_it_matters() {
+        check("date>2", "1,125|2,375", "xx", "write date:comma");
+        check("date:comma>2", "1,125|2,375", "-x", "");
+        check("date>2", "1.125|2.375", "-x", "");
+        check("date>2000", "1.125|2.375", "--", "write date:comma");
+    }
+
+    #[test]
+    fn spaces_and_accents_are_compared_as_they_look() {
+        check("date=a\u{3000}b", "a b|a\u{a0}b|a  b|ab", "xxx-", "");
+        check("date!=e\u{301}  a", "\u{e9} a|e a", "-x", "");
     }
 
     #[test]
@@ -436,6 +467,7 @@ mod tests {
 
         #[test]
         fn any_value_can_be_selected(values in prop::collection::btree_set("[ab,&|=<>!\"]([ ab,&|=<>!\"]{0,6}[ab,&|=<\"])?", 1..5)) {
+            let values: std::collections::BTreeSet<String> = values.iter().map(|value| normalised_value(value)).collect();
             let values = Vec::from_iter(values);
             let texts = texts_with(&values.join(";"), ';');
             for (at, value) in values.iter().enumerate() {

@@ -3,7 +3,7 @@
 use crate::names::some_of;
 use node::state_machine::{FIELDS_MAX, TextFields, check_fields};
 use questions::fields::{is_same_field, normalised};
-use rows::{Columns, Strings};
+use rows::Columns;
 use std::collections::BTreeMap;
 
 #[derive(Default)]
@@ -21,20 +21,13 @@ impl Fitting {
         Fitting { unwanted, ..Fitting::default() }
     }
 
-    /// Normalises the cells of a new group, and drops the columns that are known not to fit.
+    /// Drops the columns of a new group that are known not to fit.
     pub fn check(&mut self, columns: &mut Columns) {
         let is_wanted =
             |header: &&str| !self.unwanted.iter().any(|name| is_same_field(name, &normalised(header)));
         columns.rename_cells(|header| Some(header).filter(is_wanted).map(str::to_owned));
 
-        for (header, column) in &mut columns.cells {
-            *header = normalised(header);
-            if !column.values.iter().all(str::is_ascii) {
-                let mut values = Strings::default();
-                column.values.iter().for_each(|value| _ = values.push(&normalised(value)));
-                column.values = values;
-            }
-
+        for (header, column) in &columns.cells {
             // Cells have no control characters, so the longest value decides.
             let longest = column.values.iter().max_by_key(|value| value.len()).unwrap_or_default();
             if let Err(why) = check_fields(&TextFields::from([(header.clone(), longest.to_owned())])) {

@@ -1,15 +1,20 @@
-//! Dates as tables spell them. All values of a field together decide whether the day or the month comes first.
+//! Dates as tables spell them. All values of a field together decide whether the day or the month comes first, the
+//! century of short years, and the unit of Unix times.
 //!
 //! A time zone is ignored: a review that was written on a Monday counts for that Monday.
 
+mod century;
 mod clock;
 pub(crate) mod exact;
 mod parse;
 #[cfg(test)]
 mod tests;
-mod words;
+mod unix;
+pub(super) mod words;
 
+use century::{Century, ShortYears};
 use time::{Date, Duration, Month};
+use unix::TimeUnit;
 
 /// Among this many dates, one value like `2.0.1` is a mistake. Among fewer, it shows that `1.2.10` is a version too.
 const VERSION_RATIO: usize = 20;
@@ -141,7 +146,7 @@ impl DateOrder {
 
     /// Returns `None` if the value is no date in this order.
     pub fn read(self, value: &str) -> Option<Interval> {
-        parse::Written::of(value)?.interval(self)
+        parse::Written::of(value)?.interval(self, Century::LAST)
     }
 
     fn swapped(self) -> DateOrder {
@@ -155,12 +160,9 @@ pub struct Spelling {
     /// The likeliest order.
     pub order: DateOrder,
     rival: Option<DateOrder>,
-}
-
-impl From<DateOrder> for Spelling {
-    fn from(order: DateOrder) -> Spelling {
-        Spelling { order, rival: None }
-    }
+    century: Century,
+    /// The unit of most values, if they are Unix times.
+    unit: Option<TimeUnit>,
 }
 
 impl Spelling {
@@ -170,12 +172,30 @@ impl Spelling {
     }
 
     fn interval(self, written: &parse::Written) -> Option<Interval> {
-        written.interval(self.order).or_else(|| written.interval(self.order.swapped()))
+        let in_order = |order| written.interval(order, self.century);
+        let unix_time = self.unit.and_then(|unit| written.unix_time(unit));
+        unix_time.or_else(|| in_order(self.order)).or_else(|| in_order(self.order.swapped()))
+    }
+
+    /// The same with an order that the user has stated.
+    pub fn in_order(self, order: DateOrder) -> Spelling {
+        let has_same_years = (order == DateOrder::YearFirst) == (self.order == DateOrder::YearFirst);
+        Spelling {
+            order,
+            rival: None,
+            century: if has_same_years { self.century } else { Century::LAST },
+            ..self
+        }
+    }
+
+    /// The same with the order, and the doubt about it, of another.
+    pub fn ordered_like(self, other: Spelling) -> Spelling {
+        Spelling { order: other.order, rival: other.rival, ..self }
     }
 
     /// Another spelling that the values allow, and that gives some of them another date.
     pub fn rival(self) -> Option<Spelling> {
-        self.rival.map(Spelling::from)
+        self.rival.map(|order| self.in_order(order))
     }
 }
 
@@ -189,6 +209,8 @@ pub struct DateTally {
     lookalikes: usize,
     /// Plain numbers that can be read as dates.
     serials: usize,
+    /// The Unix times, by [`TimeUnit::ALL`].
+    units: [usize; 4],
     /// These show that `1.2.10` is no date either.
     versions: usize,
     /// By [`DateOrder`].
@@ -204,6 +226,7 @@ struct Reading {
     misfits: usize,
     /// From the first date to the last.
     span: Option<Interval>,
+    short_years: ShortYears,
 }
 
 impl Reading {
@@ -242,7 +265,8 @@ impl DateTally {
             return;
         };
         self.versions += times * usize::from(written.is_version());
-        let dates: [_; 3] = std::array::from_fn(|order| written.interval(DateOrder::ALL[order].1));
+        let dates: [_; 3] =
+            std::array::from_fn(|order| written.interval(DateOrder::ALL[order].1, Century::LAST));
         let Some(any) = dates.iter().flatten().next() else {
             self.lookalikes += times * usize::from(written.has_month() || parse::resembles_date(value));
             return;
@@ -250,6 +274,10 @@ impl DateTally {
 
         self.dates += times * usize::from(any.is_within_a_year() && !written.is_serial());
         self.serials += times * usize::from(written.is_serial());
+        if let Some(unit) = written.time_unit().and_then(|own| TimeUnit::ALL.iter().position(|it| *it == own))
+        {
+            self.units[unit] += times;
+        }
         self.has_dots |= written.has_dots;
         if let [Some(day_first), Some(month_first), _] = dates {
             self.depends_on_order |= day_first != month_first;
@@ -259,6 +287,11 @@ impl DateTally {
                 reading.misfits += times;
                 continue;
             };
+            if written.has_short_year()
+                && let Some(day) = day_of(date.start)
+            {
+                reading.short_years.add(day.year());
+            }
             let span = reading.span.unwrap_or(date);
             reading.span = Some(Interval { start: span.start.min(date.start), end: span.end.max(date.end) });
         }
@@ -283,8 +316,17 @@ impl DateTally {
         2 * self.serials > self.values
     }
 
-    /// The order that fits most values. If both fit, dots mean that the day comes first.
+    /// The spelling that fits most values.
     pub fn spelling(&self) -> Spelling {
+        let (order, rival) = self.orders();
+        let are_unix_times = 2 * self.units.iter().sum::<usize>() > self.serials + self.dates;
+        let commonest = TimeUnit::ALL.into_iter().zip(self.units).max_by_key(|(_, times)| *times);
+        let unit = commonest.map(|(unit, _)| unit).filter(|_| are_unix_times);
+        Spelling { order, rival, century: self.readings[order as usize].short_years.century(), unit }
+    }
+
+    /// The order that fits most values, and another one that is possible. If both fit, dots mean that the day comes first.
+    fn orders(&self) -> (DateOrder, Option<DateOrder>) {
         let of = |order: DateOrder| self.readings[order as usize];
         let usual = if self.has_dots { DateOrder::DayFirst } else { DateOrder::MonthFirst };
         let order = if of(usual.swapped()).misfits < of(usual).misfits { usual.swapped() } else { usual };
@@ -292,16 +334,16 @@ impl DateTally {
         // Nearly any `17/10/23` could begin with its year, but days that are taken for years spread over decades.
         let year_first = of(DateOrder::YearFirst);
         if year_first.misfits < of(order).misfits {
-            return DateOrder::YearFirst.into();
+            return (DateOrder::YearFirst, None);
         }
         let is_denser = year_first.misfits == of(order).misfits
             && DENSITY_RATIO * year_first.seconds() < of(order).seconds();
         if is_denser && !self.has_dots {
-            return Spelling { order: DateOrder::YearFirst, rival: Some(order) };
+            return (DateOrder::YearFirst, Some(order));
         }
 
         // Either both orders fit all values, or neither does, as in a mixture of two tables.
         let is_open = of(order.swapped()).misfits == 0 || of(order).misfits > 0;
-        Spelling { order, rival: (is_open && self.depends_on_order).then_some(order.swapped()) }
+        (order, (is_open && self.depends_on_order).then_some(order.swapped()))
     }
 }

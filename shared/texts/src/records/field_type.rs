@@ -1,10 +1,18 @@
 //! Decides what the values of a column are.
 
+mod amount;
+mod calendar;
 mod codes;
+mod numbers;
+mod years;
 
-pub use codes::{Codes, NUMBER_DIGITS_MAX, is_code};
+pub use amount::DecimalMark;
+pub use calendar::Calendar;
+pub use codes::{Codes, is_code};
+pub use numbers::{Notation, NumberTally, Quantity};
 
 use super::dates::DateTally;
+use calendar::CalendarTally;
 use codes::CodeTally;
 use serde::{Deserialize, Serialize};
 
@@ -47,9 +55,11 @@ impl FieldType {
 pub struct TypeTally {
     /// What they say about dates.
     pub dates: DateTally,
+    /// What they say about numbers.
+    pub numbers: NumberTally,
     codes: CodeTally,
+    calendar: CalendarTally,
     values: usize,
-    numbers: usize,
 }
 
 impl TypeTally {
@@ -64,17 +74,21 @@ impl TypeTally {
 
     /// Takes a value that occurs so many `times`.
     pub fn add(&mut self, value: &str, times: usize) {
-        let is_number = value.bytes().all(|byte| b"0123456789+-.,eE".contains(&byte))
-            && value.replace(',', "").parse::<f64>().is_ok();
         self.values += times;
-        self.numbers += times * usize::from(is_number);
+        self.numbers.add(value, times);
+        self.calendar.add(value, times);
         self.dates.add_times(value, times);
         self.codes.add(value, times);
     }
 
-    /// Whether the field with this `name` has codes. Dates such as `17.10.2023` are none.
+    /// Whether the field with this `name` has codes. Dates such as `17.10.2023` are none, nor are numbers such as `1.200.000`.
     pub fn codes(&self, name: &str) -> Codes<'_> {
-        self.codes.verdict(name, self.values, self.dates.are_dates())
+        self.codes.verdict(name, self.values, self.dates.are_dates() || self.numbers.has_only_grouping_dots())
+    }
+
+    /// The months or weekdays that its values name.
+    pub fn calendar(&self) -> Option<Calendar> {
+        self.calendar.verdict()
     }
 
     /// Whether its numbers look like versions, although nothing shows that they are.
@@ -84,7 +98,7 @@ impl TypeTally {
 
     /// Whether most values are numbers.
     pub fn are_numbers(&self) -> bool {
-        2 * self.numbers > self.values
+        2 * self.numbers.numbers > self.values
     }
 
     /// Whether most values look like dates, but too few can be read.

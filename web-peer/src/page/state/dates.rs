@@ -31,11 +31,11 @@ impl Dates {
     }
 
     pub fn read(&self, value: &Value) -> Option<Interval> {
-        self.read_text(&value.label)
+        self.spelling.read(&value.label)
     }
 
-    pub fn read_text(&self, text: &str) -> Option<Interval> {
-        self.spelling.read(text)
+    pub fn spelling(&self) -> Spelling {
+        self.spelling
     }
 
     /// The first and the last date.
@@ -54,9 +54,15 @@ impl Dates {
         recent.into_iter().map(|date| period.label(date)).collect()
     }
 
-    /// `:dmy` or the like, if the dates are ambiguous.
-    pub fn option(&self) -> String {
-        self.spelling.rival().map(|_| format!(":{}", self.spelling.order.as_str())).unwrap_or_default()
+    /// The orders of day and month between which the user has to choose. There are none unless the dates are ambiguous.
+    pub fn orders(&self) -> Vec<DateOrder> {
+        self.spelling.rival().map(|rival| vec![self.spelling.order, rival.order]).unwrap_or_default()
+    }
+
+    /// Each way to read them. Ambiguous dates have none without an order.
+    fn ways(&self) -> Vec<Option<DateOrder>> {
+        let orders = self.orders();
+        if orders.is_empty() { vec![None] } else { orders.into_iter().map(Some).collect() }
     }
 
     /// The names of the periods by which they can be grouped.
@@ -92,57 +98,65 @@ impl Dates {
         format!("{field}:year")
     }
 
-    /// The entries of a menu of axes: the field, and its other reading if the dates are ambiguous.
+    /// The entries of a menu of axes: the field, and both readings if the dates are ambiguous.
     pub fn readings(&self, field: &str) -> Vec<[String; 2]> {
-        let other = self.spelling.rival().map(|Spelling { order, .. }| {
-            [format!("{field}:{}:month", order.as_str()), format!("{field} ({})", reading(order))]
-        });
-        [[field.to_owned(), field.to_owned()]].into_iter().chain(other).collect()
+        let entry = |order| [monthly(field, order), format!("{field}{}", remark(Some(order)))];
+        [[field.to_owned(), field.to_owned()]]
+            .into_iter()
+            .chain(self.orders().into_iter().map(entry))
+            .collect()
     }
 
     /// Ambiguous dates can be grouped in both readings.
     pub fn groupings(&self, field: &str) -> Vec<[String; 2]> {
-        let mut all: Vec<_> = self
-            .periods()
-            .map(|(period, _)| [format!("{field}:{period}"), format!("{period} ({field})")])
-            .collect();
-        if let Some(Spelling { order, .. }) = self.spelling.rival() {
-            let entry = |period| {
-                [
-                    format!("{field}:{}:{period}", order.as_str()),
-                    format!("{period} ({field}:{}, {})", order.as_str(), reading(order)),
-                ]
-            };
-            all.extend(self.periods().map(|(period, _)| entry(period)));
+        let mut all = Vec::new();
+        for order in self.ways() {
+            let stated = with_order(field, order);
+            let entry =
+                |period| [format!("{stated}:{period}"), format!("{period} ({field}){}", remark(order))];
+            all.extend(self.period_names().map(entry));
         }
         all
     }
 
-    /// The years, followed by the months unless there are too many.
+    /// The years, followed by the months unless there are too many. Ambiguous dates have them in both readings.
     pub fn spans(&self, field: &str, values: &[Value]) -> Vec<Value> {
-        // A condition must not rest on a guess, so it states the order, and so does its label.
-        let order = self.spelling.rival().map(|_| self.spelling.order);
-        let option = self.option();
-        let remark = order.map(|order| format!(" ({})", reading(order))).unwrap_or_default();
-
         let mut spans = Vec::new();
-        for period in [Period::Year, Period::Month] {
+        for (order, period) in
+            self.ways().into_iter().flat_map(|it| [(it, Period::Year), (it, Period::Month)])
+        {
+            let spelling = order.map_or(self.spelling, |order| self.spelling.in_order(order));
             let mut texts = BTreeMap::<String, Value>::new();
             for value in values {
-                if let Some(date) = self.read(value).and_then(|date| period.around(date)) {
+                if let Some(date) = spelling.read(&value.label).and_then(|date| period.around(date)) {
                     texts.entry(period.label(date)).or_default().add(value);
                 }
             }
             if period == Period::Year || texts.len() <= VALUES_MAX {
                 spans.extend(texts.into_iter().map(|(label, texts)| Value {
-                    condition: Some(format!("{field}{option}={label}")),
-                    label: label + &remark,
+                    condition: Some(format!("{}={label}", with_order(field, order))),
+                    label: label + &remark(order),
                     ..texts
                 }));
             }
         }
         spans
     }
+}
+
+/// A field's name as a condition writes it: `date:dmy`.
+pub fn with_order(field: &str, order: Option<DateOrder>) -> String {
+    order.map_or_else(|| field.to_owned(), |order| format!("{field}:{}", order.as_str()))
+}
+
+/// The axis with which a trend of ambiguous dates begins.
+pub fn monthly(field: &str, order: DateOrder) -> String {
+    with_order(field, Some(order)) + ":month"
+}
+
+/// What a label says about a chosen order.
+pub fn remark(order: Option<DateOrder>) -> String {
+    order.map(|order| format!(" ({})", reading(order))).unwrap_or_default()
 }
 
 /// Whether a few steps have most of the texts, and leave little for the many others. An export of the latest reviews is like that.
@@ -159,7 +173,7 @@ fn is_mostly_thin(dated: &[(Interval, usize)], period: Period) -> bool {
     steps.len() as i64 > STEPS_FEW && 2 * thin > steps.len()
 }
 
-fn reading(order: DateOrder) -> &'static str {
+pub fn reading(order: DateOrder) -> &'static str {
     match order {
         DateOrder::DayFirst => "day first",
         DateOrder::MonthFirst => "month first",

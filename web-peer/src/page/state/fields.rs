@@ -18,6 +18,7 @@ use questions::selection::{equality, quoted_equality};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::rc::Rc;
+use texts::dates::DateOrder;
 use texts::{TypeTally, is_code};
 
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
@@ -100,7 +101,7 @@ impl Field {
         self.titles.get(label).map_or(label, String::as_str)
     }
 
-    /// Whether nearly all values are numbers or codes, and enough of them for a range. They sort first.
+    /// Whether nearly all values are numbers, codes, months or weekdays, and enough of them for a range. They sort first.
     pub fn is_numeric(&self) -> bool {
         let numbers = self.numbers().len();
         self.dates.is_none() && numbers > 2 && 10 * numbers >= 9 * self.every().len()
@@ -116,15 +117,24 @@ impl Field {
     }
 
     /// Its lowest and highest values, as the ends of a range.
-    pub fn extremes(&self) -> [String; 2] {
+    pub fn extremes(&self, order: Option<DateOrder>) -> [String; 2] {
         let ends = [self.numbers().first(), self.numbers().last()];
         let number = |value: Option<&Value>| value.map(|value| value.label.clone()).unwrap_or_default();
-        self.dates.as_ref().map_or_else(|| ends.map(number), Dates::extremes)
+        self.dates_in(order).as_ref().map_or_else(|| ends.map(number), Dates::extremes)
     }
 
-    /// A range must not rest on a guess, so it states the order of ambiguous dates.
-    pub fn name_in_ranges(&self) -> String {
-        self.name.clone() + &self.dates.as_ref().map(Dates::option).unwrap_or_default()
+    /// Its dates in the order that the user has chosen. `None` while they are ambiguous and none is chosen.
+    pub fn dates_in(&self, order: Option<DateOrder>) -> Option<Dates> {
+        let dates = self.dates.as_ref()?;
+        match order {
+            Some(order) => Dates::of(self.every(), dates.spelling().in_order(order)),
+            None => Some(dates.clone()).filter(|dates| dates.orders().is_empty()),
+        }
+    }
+
+    /// Whether the user has to say if its day or its month comes first.
+    pub fn is_ambiguous(&self) -> bool {
+        self.dates.as_ref().is_some_and(|dates| !dates.orders().is_empty())
     }
 
     /// The values of a selection such as `rating=1|2`, if it is only about this field.
@@ -158,14 +168,16 @@ impl Field {
 
     /// The two lowest and the two highest values, if it is a scale such as a rating from 1 to 5.
     pub fn ends_of_scale(&self) -> Option<[Value; 2]> {
-        let is_point = |value: &Value| {
-            number_of(&value.label).is_some_and(|it| it.fract() == 0.0 && (0.0..=10.0).contains(&it))
-        };
+        let is_point =
+            |value: &Value| whole_number(self.scale, value).is_some_and(|it| (0..=10).contains(&it));
         let is_shared = self.values.iter().map(Value::len).sum::<usize>() >= 3 * self.values.len();
         let is_position = POSITIONS.contains(&&*self.name.to_lowercase());
         let [one, two, .., last_but_one, last] = &self.values[..] else { return None };
-        (self.scale == Scale::Plain && is_shared && !is_position && self.values.iter().all(is_point))
-            .then(|| [self.union(&[one, two]), self.union(&[last_but_one, last])])
+        (matches!(self.scale, Scale::Plain(_))
+            && is_shared
+            && !is_position
+            && self.values.iter().all(is_point))
+        .then(|| [self.union(&[one, two]), self.union(&[last_but_one, last])])
     }
 }
 
@@ -295,7 +307,7 @@ fn field(name: &str, spellings: Vec<Value>, omitted: Omitted) -> Field {
     let spans = match &dates {
         Some(dates) if !is_listed => dates.spans(name, &values),
         _ if omitted.values > 0 || scale == Scale::Codes => Vec::new(),
-        _ => spans(name, &values),
+        _ => spans(name, &values, scale),
     };
 
     if is_listed && dates.is_none() {
@@ -308,15 +320,20 @@ fn field(name: &str, spellings: Vec<Value>, omitted: Omitted) -> Field {
 
 /// Whether it has a place among the numbers or the codes.
 fn is_ordered(scale: Scale, value: &Value) -> bool {
-    if scale == Scale::Codes { is_code(&value.label) } else { number_of(&value.label).is_some() }
+    if scale == Scale::Codes { is_code(&value.label) } else { scale.quantity(&value.label).is_some() }
+}
+
+fn whole_number(scale: Scale, value: &Value) -> Option<i64> {
+    scale
+        .quantity(&value.label)
+        .filter(|it| it.low == it.high && it.low.fract() == 0.0)
+        .map(|it| it.low as i64)
 }
 
 /// Decades, centuries and so on, if these are many whole numbers.
-fn spans(name: &str, values: &[Value]) -> Vec<Value> {
-    let numbers: Option<Vec<(i64, &Value)>> = values
-        .iter()
-        .map(|value| Some((number_of(&value.label).filter(|it| it.fract() == 0.0)? as i64, value)))
-        .collect();
+fn spans(name: &str, values: &[Value], scale: Scale) -> Vec<Value> {
+    let numbers: Option<Vec<(i64, &Value)>> =
+        values.iter().map(|value| Some((whole_number(scale, value)?, value))).collect();
     let Some(numbers) = numbers.filter(|numbers| numbers.len() > NUMBERS_MAX) else { return Vec::new() };
     let first = numbers[0].0;
     let last = numbers[numbers.len() - 1].0;
@@ -451,11 +468,11 @@ pub mod tests {
             rows: 0,
         };
         let years: Vec<Value> = (1789..=2021).step_by(4).map(value).collect();
-        let spans = spans("year", &years);
+        let spans = spans("year", &years, Scale::default());
         let expected = [("1700 to 1799", 3), ("1800 to 1899", 25), ("1900 to 1999", 25), ("2000 to 2099", 6)];
         assert_eq!(shown(&spans), expected);
         assert_eq!(spans[1].written(), "year>=1800 & year<=1899");
-        assert!(super::spans("year", &years[..NUMBERS_MAX]).is_empty());
+        assert!(super::spans("year", &years[..NUMBERS_MAX], Scale::default()).is_empty());
     }
 
     #[wasm_bindgen_test]
@@ -463,7 +480,8 @@ pub mod tests {
         let value =
             |points: usize| Value { label: points.to_string(), rows: 3000 / points, ..Value::default() };
         let points: Vec<Value> = (1..=2500).map(value).collect();
-        let labels: Vec<String> = spans("points", &points).into_iter().map(|span| span.label).collect();
+        let labels: Vec<String> =
+            spans("points", &points, Scale::default()).into_iter().map(|span| span.label).collect();
         assert_eq!(labels, ["0 to 9", "10 to 99", "100 to 999", "1000 to 9999"]);
     }
 }

@@ -1,12 +1,14 @@
 //! Conditions on fields as the filter bar writes them: `rating=1|2 & date>=2020-03`. The relay evaluates the same text for each question;
 //! the page reads it to show the controls, and the number of texts that remain.
 
+use super::dates::{remark, with_order};
 use super::fields::{Field, Value, written};
 use base::ids::DocumentId;
-use questions::fields::{Scale, compare_codes, number_of};
+use questions::fields::{FieldName, Scale, compare_codes};
 use questions::selection::{Quoted, split};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
+use texts::dates::DateOrder;
 use texts::is_code;
 
 const AND: &str = " & ";
@@ -16,8 +18,8 @@ const AND: &str = " & ";
 pub enum Test {
     /// The labels of the values.
     OneOf(Vec<String>),
-    /// Both ends are included. An empty one is open.
-    Range { from: String, to: String },
+    /// Both ends are included. An empty one is open. Ambiguous dates need an `order`.
+    Range { from: String, to: String, order: Option<DateOrder> },
 }
 
 /// The condition on one field.
@@ -37,7 +39,7 @@ impl<'a> Clause<'a> {
                 let values: Option<Vec<&Value>> = labels.iter().map(|label| field.value(label)).collect();
                 field.union(&values.filter(|values| !values.is_empty())?)
             }
-            Test::Range { from, to } => range(field, from, to)?,
+            Test::Range { from, to, order } => range(field, from, to, *order)?,
         };
         Some(Clause { field, test, value })
     }
@@ -52,8 +54,8 @@ impl<'a> Clause<'a> {
     pub fn admits(&self, value: &Value) -> bool {
         match &self.test {
             Test::OneOf(labels) => labels.contains(&value.label),
-            Test::Range { from, to } => {
-                bounds(self.field, from, to).is_some_and(|bounds| bounds.admit(self.field, value))
+            Test::Range { from, to, order } => {
+                bounds(self.field, from, to, *order).is_some_and(|bounds| bounds.admit(value))
             }
         }
     }
@@ -65,55 +67,58 @@ impl<'a> Clause<'a> {
     }
 }
 
-/// A date is an interval, and a number one without length.
-fn interval(field: &Field, text: &str, is_bound: bool) -> Option<[f64; 2]> {
-    match &field.dates {
-        Some(dates) => dates.read_text(text).map(|date| [date.start as f64, date.end as f64]),
-        None if is_bound => text.parse().ok().filter(|number: &f64| number.is_finite()).map(|it| [it; 2]),
-        None => number_of(text).map(|number| [number; 2]),
+/// A date is an interval, and so is a number such as `18-24`.
+fn interval(scale: Scale, text: &str, is_bound: bool) -> Option<[f64; 2]> {
+    match scale {
+        Scale::Dates(spelling) => spelling.read(text).map(|date| [date.start as f64, date.end as f64]),
+        _ if is_bound => scale.bound(text).map(|number| [number; 2]),
+        _ => scale.quantity(text).map(|quantity| [quantity.low, quantity.high]),
     }
 }
 
 #[derive(Clone, Copy)]
 enum Bounds<'a> {
-    Numbers([f64; 2]),
+    Numbers(Scale, [f64; 2]),
     Codes([&'a str; 2]),
 }
 
-fn bounds<'a>(field: &Field, from: &'a str, to: &'a str) -> Option<Bounds<'a>> {
-    if field.scale == Scale::Codes {
-        return [from, to]
-            .iter()
-            .all(|end| end.is_empty() || is_code(end))
-            .then_some(Bounds::Codes([from, to]));
-    }
-    let start = if from.is_empty() { f64::MIN } else { interval(field, from, true)?[0] };
-    let end = if to.is_empty() { f64::MAX } else { interval(field, to, true)?[1] };
-    Some(Bounds::Numbers([start, end]))
+fn bounds<'a>(field: &Field, from: &'a str, to: &'a str, order: Option<DateOrder>) -> Option<Bounds<'a>> {
+    let scale = match (field.scale, order) {
+        (Scale::Codes, None) => {
+            let are_codes = [from, to].iter().all(|end| end.is_empty() || is_code(end));
+            return are_codes.then_some(Bounds::Codes([from, to]));
+        }
+        (Scale::Dates(spelling), Some(order)) => Scale::Dates(spelling.in_order(order)),
+        (scale, None) if !field.is_ambiguous() => scale,
+        _ => return None,
+    };
+    let start = if from.is_empty() { f64::NEG_INFINITY } else { interval(scale, from, true)?[0] };
+    let end = if to.is_empty() { f64::INFINITY } else { interval(scale, to, true)?[1] };
+    Some(Bounds::Numbers(scale, [start, end]))
 }
 
 impl Bounds<'_> {
-    fn admit(self, field: &Field, Value { label, .. }: &Value) -> bool {
+    fn admit(self, Value { label, .. }: &Value) -> bool {
         let is_not = |beyond: Ordering, end: &str| {
             end.is_empty() || compare_codes(label, end).is_some_and(|order| order != beyond)
         };
         match self {
-            Bounds::Numbers([start, end]) => {
-                interval(field, label, false).is_some_and(|it| start <= it[0] && it[1] <= end)
+            Bounds::Numbers(scale, [start, end]) => {
+                interval(scale, label, false).is_some_and(|it| start <= it[0] && it[1] <= end)
             }
             Bounds::Codes([from, to]) => is_not(Ordering::Less, from) && is_not(Ordering::Greater, to),
         }
     }
 }
 
-fn range(field: &Field, from: &str, to: &str) -> Option<Value> {
-    let bounds = bounds(field, from, to)?;
+fn range(field: &Field, from: &str, to: &str, order: Option<DateOrder>) -> Option<Value> {
+    let bounds = bounds(field, from, to, order)?;
     let mut within = Value::default();
-    for value in field.every().iter().filter(|value| bounds.admit(field, value)) {
+    for value in field.every().iter().filter(|value| bounds.admit(value)) {
         within.add(value);
     }
 
-    let name = field.name_in_ranges();
+    let name = with_order(&field.name, order);
     let (label, condition) = match (from, to) {
         ("", "") => return None,
         ("", _) => (format!("up to {to}"), format!("{name}<={to}")),
@@ -122,18 +127,26 @@ fn range(field: &Field, from: &str, to: &str) -> Option<Value> {
         _ => (format!("{from} to {to}"), format!("{name}>={from}{AND}{name}<={to}")),
     };
     Some(Value {
-        label: if field.is_time() { label } else { format!("{label} ({})", field.name) },
+        label: if field.is_time() { label + &remark(order) } else { format!("{label} ({})", field.name) },
         condition: Some(condition),
         ..within
     })
 }
 
-/// Splits `NAME>=VALUE` and the like, if it is about one of these fields.
-fn condition_in<'a, 'b>(text: &'b str, fields: &'a [Field]) -> Option<(&'a Field, &'static str, &'b str)> {
-    let (name, rest) = text.split_at(text.find(['=', '<', '>', '!'])?);
+/// A condition such as `date:dmy>=2024` on one of the page's fields.
+struct Condition<'a, 'b> {
+    field: &'a Field,
+    order: Option<DateOrder>,
+    sign: &'static str,
+    value: &'b str,
+}
+
+fn condition_in<'a, 'b>(text: &'b str, fields: &'a [Field]) -> Option<Condition<'a, 'b>> {
+    let (written, rest) = text.split_at(text.find(['=', '<', '>', '!'])?);
     let sign = ["=", ">=", "<="].into_iter().find(|sign| rest.starts_with(sign))?;
-    let is_named = |field: &&Field| field.name_in_ranges() == name || sign == "=" && field.name == name;
-    Some((fields.iter().find(is_named)?, sign, &rest[sign.len()..]))
+    let order = FieldName::parse(written, &|name| fields.iter().any(|field| field.name == name)).order;
+    let field = fields.iter().find(|field| with_order(&field.name, order) == written)?;
+    Some(Condition { field, order, sign, value: &rest[sign.len()..] })
 }
 
 /// Returns `None` if only the relay can evaluate the selection.
@@ -158,21 +171,27 @@ pub fn read<'a>(selection: &str, fields: &'a [Field]) -> Option<Vec<Clause<'a>>>
             continue;
         }
 
-        let (field, sign, value) = condition_in(condition, fields)?;
+        let Condition { field, order, sign, value } = condition_in(condition, fields)?;
         let known = tests.iter_mut().find(|(other, _)| other.name == field.name).map(|(_, test)| test);
         match (known, sign) {
-            (Some(Test::Range { to, .. }), "<=") if to.is_empty() => value.clone_into(to),
+            (Some(Test::Range { to, order: own, .. }), "<=") if to.is_empty() && *own == order => {
+                value.clone_into(to)
+            }
             (Some(_), _) => return None,
-            (None, ">=") => tests.push((field, Test::Range { from: value.to_owned(), to: String::new() })),
-            (None, "<=") => tests.push((field, Test::Range { from: String::new(), to: value.to_owned() })),
-            (None, _) => tests.push((field, equality(field, value, conditions.len() == 1)?)),
+            (None, ">=") => {
+                tests.push((field, Test::Range { from: value.to_owned(), to: String::new(), order }))
+            }
+            (None, "<=") => {
+                tests.push((field, Test::Range { from: String::new(), to: value.to_owned(), order }))
+            }
+            (None, _) => tests.push((field, equality(field, value, order, conditions.len() == 1)?)),
         }
     }
     tests.into_iter().map(|(field, test)| Clause::new(field, test)).collect()
 }
 
 /// Links of version 0.3.0 have `rating=1,rating=2`. Next to other conditions, those commas would end the conjunction.
-fn equality(field: &Field, value: &str, is_alone: bool) -> Option<Test> {
+fn equality(field: &Field, value: &str, order: Option<DateOrder>, is_alone: bool) -> Option<Test> {
     let repeated = format!(",{}=", field.name);
     let readings =
         [vec![value], value.split('|').collect(), value.split(&repeated).filter(|_| is_alone).collect()];
@@ -180,7 +199,9 @@ fn equality(field: &Field, value: &str, is_alone: bool) -> Option<Test> {
     match readings.into_iter().find(|labels| !labels.is_empty() && labels.iter().all(is_known)) {
         Some(labels) => Some(Test::OneOf(labels.into_iter().map(str::to_owned).collect())),
         // A period, such as `date=2024-03`.
-        None => field.dates.as_ref().map(|_| Test::Range { from: value.to_owned(), to: value.to_owned() }),
+        None => {
+            field.dates.as_ref().map(|_| Test::Range { from: value.to_owned(), to: value.to_owned(), order })
+        }
     }
 }
 
@@ -206,6 +227,18 @@ mod tests {
     use super::*;
     use crate::page::state::fields::tests::fields_of_rows;
     use wasm_bindgen_test::wasm_bindgen_test;
+
+    #[wasm_bindgen_test]
+    fn a_range_reads_values_as_the_relay_does_and_guesses_no_order() {
+        let rows = ["0,125;March;01/02/2024", "0,6369;January;01/03/2024", "1.200,5;April;02/03/2024"];
+        let fields = fields_of_rows("score;month;date", &rows);
+        let texts = |selection| read(selection, &fields).map(|clauses| clauses[0].value.len());
+        assert_eq!(["score>=0.5", "month<=March"].map(texts), [Some(2); 2]);
+        assert_eq!(
+            ["date:dmy>=2024-03", "date:mdy>=2024-02", "date>=2024-03"].map(texts),
+            [Some(2), Some(1), None]
+        );
+    }
 
     #[wasm_bindgen_test]
     fn a_filter_is_read_as_it_was_written() {

@@ -26,8 +26,8 @@ pub struct Date {
 pub enum Doubt {
     /// Excel writes both 14 November and November 2014 as `14-Nov`.
     MayBeDay,
-    /// Two digits give a year in the future, or four give one of Thailand's calendar.
-    Future,
+    /// Two digits may mean the present as well as the last century, or four give a year of Thailand's calendar.
+    Century,
 }
 
 impl From<Interval> for Date {
@@ -41,7 +41,7 @@ impl Date {
     pub fn read(value: &str, spelling: Spelling) -> Option<Date> {
         let written = Written::of(value)?;
         let interval = spelling.interval(&written)?;
-        Some(written.into_date(interval))
+        Some(written.into_date(interval, spelling.century))
     }
 
     /// Reads a bound in ISO 8601 that is no real time, such as `2023-06-31`, `0000-00-00` or `2023-06-01T24:00:00`.

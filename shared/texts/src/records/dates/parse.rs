@@ -1,7 +1,9 @@
 //! Splits a date into its numbers, the name of its month and its time, whatever stands between them.
 
+use super::century::Century;
 use super::clock::{Clock, Number};
 use super::exact::{self, Doubt};
+use super::unix::{RECENT_DIGITS_MIN, TimeUnit, Timestamp};
 use super::{DateOrder, Interval, words};
 use std::ops::RangeInclusive;
 use time::{Date, Duration, Month, Weekday};
@@ -19,16 +21,12 @@ const SHORT_WORD_LETTERS: usize = 3;
 const COMPACT_YEARS: RangeInclusive<i64> = 1500..=2100;
 /// Spreadsheets count the days since 30 December 1899. These are the years 1927 to 2119.
 const SERIAL_DAYS: RangeInclusive<i64> = 10_000..=80_000;
-/// As in POSIX, `68` is 2068 and `69` is 1969.
-const FIRST_SHORT_YEAR: i64 = 1969;
-/// Few texts are about these years, so two digits more likely mean the last century.
-const FUTURE_YEARS: RangeInclusive<i32> = 2040..=2068;
 /// The years 1857 to 2157 in Thailand's calendar.
 const BUDDHIST_YEARS: RangeInclusive<i32> = 2400..=2700;
 
-fn year_of(number: Number) -> Option<i32> {
+fn year_of(number: Number, century: Century) -> Option<i32> {
     match number.digits {
-        2 => Some((FIRST_SHORT_YEAR + (number.value - FIRST_SHORT_YEAR).rem_euclid(100)) as i32),
+        2 => Some(century.year(number.value as i32)),
         4 => Some(number.value as i32),
         _ => None,
     }
@@ -47,12 +45,16 @@ enum Unit {
 #[derive(Default)]
 pub struct Written {
     numbers: Vec<Number>,
+    /// What it is as a Unix time, if it is a plain number.
+    timestamp: Option<Timestamp>,
     unit: Unit,
     clock: Option<Clock>,
     /// Whether dots separate its numbers, as they do where the day comes first.
     pub has_dots: bool,
     /// Whether there is nothing but letters, digits and spaces.
     is_spaced: bool,
+    /// Whether it has the shape of `2023-290`, which is a day in ISO 8601.
+    is_ordinal: bool,
     /// Whether a number stands before the name of the month.
     is_number_first: bool,
     /// Those that were not understood, before or after a complete date.
@@ -78,11 +80,53 @@ pub fn resembles_date(value: &str) -> bool {
         && (runs.clone().count() > 2 || value.contains(char::is_alphabetic))
 }
 
+/// Spells out the basic format of ISO 8601, such as `20231017t093000z`.
+fn with_separators(value: &str) -> Option<String> {
+    let (day, time) = value.split_at_checked(8)?;
+    let time = time.strip_prefix(['t', ' ', '_'])?;
+    let digits = time.bytes().take_while(u8::is_ascii_digit).count();
+    if !matches!(digits, 4 | 6) || !day.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    let seconds = if digits == 6 { ":" } else { "" };
+    Some(format!(
+        "{}-{}-{}t{}:{}{seconds}{}",
+        &day[..4],
+        &day[4..6],
+        &day[6..],
+        &time[..2],
+        &time[2..4],
+        &time[4..]
+    ))
+}
+
+/// Reads `202310170930` and `20231017093000`.
+fn compact_time(Timestamp { value, digits }: Timestamp) -> Option<Interval> {
+    let (value, length) = match digits {
+        12 => (value * 100, 60),
+        14 => (value, 1),
+        _ => return None,
+    };
+    let [month, date, hour, minute, second] = [8, 6, 4, 2, 0].map(|power| value / 10i64.pow(power) % 100);
+    let year = value / 10i64.pow(10);
+    if !COMPACT_YEARS.contains(&year) || hour > 23 || minute > 59 || second > 59 {
+        return None;
+    }
+
+    let midnight = day(Some(year as i32), Some(month as u8), Some(date as u8))?.start;
+    let start = midnight + hour * 3600 + minute * 60 + second;
+    Some(Interval { start, end: start + length })
+}
+
 impl Written {
     pub fn of(value: &str) -> Option<Written> {
         // Amazon writes `Reviewed in Canada on October 17, 2023`.
         let value =
             value.strip_prefix("Reviewed in ").and_then(|it| it.split_once(" on ")).map_or(value, |it| it.1);
+        let timestamp = Timestamp::of(value);
+        if timestamp.is_some_and(|it| it.value < 0 || it.digits >= RECENT_DIGITS_MIN) {
+            return Some(Written { timestamp, ..Written::default() });
+        }
         if value.len() > BYTES_MAX || value.starts_with(['-', '<', '>']) || !value.contains(char::is_numeric)
         {
             return None;
@@ -93,8 +137,9 @@ impl Written {
             lower = lower.chars().map(words::in_ascii_digits).collect();
         }
         let is_spaced = value.chars().all(|sign| sign.is_alphanumeric() || sign == ' ');
-        let mut written = Written { is_spaced, ..Written::default() };
-        written.take_all(&lower)?;
+        let is_ordinal = value.len() == 8 && value.as_bytes()[4] == b'-';
+        let mut written = Written { is_spaced, is_ordinal, timestamp, ..Written::default() };
+        written.take_all(with_separators(&lower).as_ref().unwrap_or(&lower))?;
 
         // In French, Spanish and Italian, `mar` before three numbers is a Tuesday.
         let has_three_numbers = |word: &str| {
@@ -112,14 +157,18 @@ impl Written {
             [_, _, b'.', b' ', .., b' ', _, b'.'] | [_, _, b'.', b' ', .., b' ', _, _, b'.']
         );
 
-        // `1200,10` and `1200.10` are prices.
-        let is_decimal = value.contains(['.', ','])
-            && matches!((written.unit, &written.numbers[..]), (Unit::Unnamed, [whole, _]) if whole.digits != 2 && !written.is_serial());
+        // `1200,10`, `1200.10` and `10.3456` are prices or measurements, but `10.2023` is a month.
+        let is_decimal = match (written.unit, &written.numbers[..]) {
+            (Unit::Unnamed, [whole, fraction]) if value.contains(['.', ',']) && !written.is_serial() => {
+                whole.digits != 2 || value.contains(',') || !COMPACT_YEARS.contains(&fraction.value)
+            }
+            _ => false,
+        };
         (!is_decimal && written.can_have_other_words()).then_some(written)
     }
 
     fn take_all(&mut self, value: &str) -> Option<()> {
-        // Croatian puts a dot after the day and after the year.
+        // Croatian puts a dot after the year, and after the day if there is one.
         let has_dot_after = |digits: usize| {
             value
                 .split('.')
@@ -127,6 +176,8 @@ impl Written {
                 .skip(1)
                 .any(|part| part.bytes().rev().take_while(u8::is_ascii_digit).count() == digits)
         };
+        let has_no_day = || value.bytes().filter(u8::is_ascii_digit).count() == 4;
+        let is_croatian = || has_dot_after(4) && (has_dot_after(1) || has_dot_after(2) || has_no_day());
 
         let mut rest = value;
         let mut last_word = "";
@@ -150,10 +201,7 @@ impl Written {
                 let after = rest.trim_start_matches(words::is_letter);
                 last_word = rest.get(..rest.len() - after.len()).filter(|word| !word.is_empty())?;
                 rest = after;
-                self.add_word(
-                    last_word,
-                    last_word.len() > 2 && has_dot_after(4) && (has_dot_after(1) || has_dot_after(2)),
-                )?;
+                self.add_word(last_word, last_word.len() > 2 && is_croatian())?;
             }
         }
         Some(())
@@ -215,6 +263,10 @@ impl Written {
         self.numbers.iter().any(|number| number.digits == 4)
     }
 
+    pub fn has_short_year(&self) -> bool {
+        !self.numbers.is_empty() && self.numbers.iter().all(|number| number.digits <= 2)
+    }
+
     /// Unknown words are accepted only around what is surely a date: not in `1.2.10 beta` or `Invoice 12-03-2023`.
     fn can_have_other_words(&self) -> bool {
         if self.other_words.is_empty() {
@@ -229,13 +281,12 @@ impl Written {
     }
 
     /// `interval` is what it has been read as.
-    pub fn into_date(self, interval: Interval) -> exact::Date {
+    pub fn into_date(self, interval: Interval, century: Century) -> exact::Date {
         let year = super::day_of(interval.start).map_or(0, Date::year);
-        let has_short_year = !self.has_full_year() && self.numbers.iter().all(|number| number.digits <= 2);
         let doubt = match (self.unit, &self.numbers[..]) {
             (Unit::Month(_), [only]) if self.is_number_first && only.value <= 31 => Some(Doubt::MayBeDay),
-            _ if BUDDHIST_YEARS.contains(&year) || has_short_year && FUTURE_YEARS.contains(&year) => {
-                Some(Doubt::Future)
+            _ if BUDDHIST_YEARS.contains(&year) || self.has_short_year() && century.doubts(year) => {
+                Some(Doubt::Century)
             }
             _ => None,
         };
@@ -254,13 +305,41 @@ impl Written {
         matches!(self.unit, Unit::Month(_))
     }
 
-    /// Whether it could be the days or seconds since an epoch, or a month such as `202310`. These may as well be amounts or ids.
+    /// Whether it could be the days or seconds since an epoch, or a date such as `202310` or `2023-290`. These may as well be amounts or ids.
     pub fn is_serial(&self) -> bool {
         self.serial().is_some()
     }
 
+    /// The unit that its digits show, if it is a Unix time.
+    pub fn time_unit(&self) -> Option<TimeUnit> {
+        self.timestamp.filter(|it| compact_time(*it).is_none())?.own_unit()
+    }
+
+    /// Reads a plain number in a column of Unix times. A bound such as `202310` or `20231017` keeps its meaning there.
+    pub fn unix_time(&self, unit: TimeUnit) -> Option<Interval> {
+        let timestamp = self.timestamp?;
+        let is_compact = match timestamp.digits {
+            6 | 8 => self.interval(DateOrder::YearFirst, Century::LAST).is_some(),
+            12 if unit == TimeUnit::MILLISECONDS => false,
+            _ => compact_time(timestamp).is_some(),
+        };
+        timestamp.second(timestamp.own_unit().unwrap_or(unit)).filter(|_| !is_compact)
+    }
+
     fn serial(&self) -> Option<Interval> {
-        let (Unit::Unnamed, [Number { value, digits }] | [Number { value, digits: digits @ (5 | 10) }, _]) =
+        if let Some(timestamp) = self.timestamp.filter(|it| it.digits >= RECENT_DIGITS_MIN) {
+            return compact_time(timestamp).or_else(|| timestamp.second(timestamp.own_unit()?));
+        }
+        if self.is_ordinal
+            && let (Unit::Unnamed, [year, Number { digits: 3, value }]) = (self.unit, &self.numbers[..])
+        {
+            return Some(Interval::of_days(
+                Date::from_ordinal_date(year.value as i32, *value as u16).ok()?,
+                1,
+            ));
+        }
+
+        let (Unit::Unnamed, [Number { value, digits }] | [Number { value, digits: digits @ 5 }, _]) =
             (self.unit, &self.numbers[..])
         else {
             return None;
@@ -272,11 +351,6 @@ impl Written {
             }
             6 if COMPACT_YEARS.contains(&(value / 100)) => {
                 Interval::of_months((value / 100) as i32, (value % 100) as u8, 1)
-            }
-            10 | 13 => {
-                let seconds = if *digits == 13 { value / 1000 } else { *value };
-                let start = Interval::of_months(1970, 1, 1)?.start + seconds;
-                Some(Interval { start, end: start + 1 })
             }
             _ => None,
         }
@@ -297,17 +371,18 @@ impl Written {
         next.digits == 2 && next.value == (first + 1) % 100
     }
 
-    pub fn interval(&self, order: DateOrder) -> Option<Interval> {
+    pub fn interval(&self, order: DateOrder, century: Century) -> Option<Interval> {
         if let Some(date) = self.serial() {
             return Some(date);
         }
 
-        let date = self.date(order)?;
+        let date = self.date(order, century)?;
         let Some(Clock { seconds, .. }) = self.clock else { return Some(date) };
         Some(Interval { start: date.start + seconds.start, end: date.start + seconds.end })
     }
 
-    fn date(&self, order: DateOrder) -> Option<Interval> {
+    fn date(&self, order: DateOrder, century: Century) -> Option<Interval> {
+        let year_of = |number| year_of(number, century);
         let first = *self.numbers.first()?;
         let last = *self.numbers.last()?;
         let is_year_first = first.digits == 4 || order == DateOrder::YearFirst && last.digits != 4;
@@ -341,6 +416,13 @@ impl Written {
             (Unit::Month(month), [_, _]) => day(year_of(year), Some(month), other.small()),
             (Unit::Quarter, [_, _]) if year.digits == 4 && (1..=4).contains(&other.value) => {
                 Interval::of_months(year_of(year)?, other.small()? * 3 - 2, 3)
+            }
+            (Unit::Week, [Number { digits: 4, .. }, week, Number { digits: 1, value: day @ 1..=7 }]) => {
+                let weekday = Weekday::Sunday.nth_next(*day as u8);
+                Some(Interval::of_days(
+                    Date::from_iso_week_date(year_of(year)?, week.small()?, weekday).ok()?,
+                    1,
+                ))
             }
             (Unit::Week, [_, _]) if year.digits == 4 => Some(Interval::of_days(
                 Date::from_iso_week_date(year_of(year)?, other.small()?, Weekday::Monday).ok()?,

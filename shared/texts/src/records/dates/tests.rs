@@ -15,7 +15,8 @@ fn the_spellings_of_exports_give_the_same_day() {
         17-10-2023 9.05|17/10/2023, 15.04.05|2023/10/17 下午3:04:05|2023-10-17 15 h 04 min 05 s|17.10.2023 klo 15.04|mar. 17/10/2023|\
         October 17, 2023, Tuesday, Late Edition - Final|October 17, 2023, Tuesday,, Marine Edition 2|17 oktober 2023 dinsdag|\
         terça-feira, 17 de outubro de 2023|wtorek, 17.10.2023|17. lokakuuta 2023|17. října 2023|17. listopada 2023.|2023. okt. 17.|\
-        17 thg 10, 2023|17 Οκτ 2023|17 באוק׳ 2023|١٧/١٠/٢٠٢٣|17 अक्टूबर 2023|2023年10月17日火曜日|2023-10-17 Minutes";
+        17 thg 10, 2023|17 Οκτ 2023|17 באוק׳ 2023|١٧/١٠/٢٠٢٣|17 अक्टूबर 2023|2023年10月17日火曜日|2023-10-17 Minutes|\
+        20231017T093000Z|20231017093000|202310170930|2023-W42-2|2023-290|1697535000000.0|1697535000000000|1.697535e+18";
     for value in values.split('|') {
         let date = tally(value).spelling().read(value);
         assert_eq!(date.map(|date| Period::Day.label(date)).as_deref(), Some("2023-10-17"), "{value}");
@@ -81,8 +82,36 @@ fn one_value_can_settle_the_order_for_all() {
         ("23. 10. 17.|23. 12. 3.|24. 1. 9.", YearFirst, None),
         ("2024-03-04", MonthFirst, None),
     ] {
-        assert_eq!(tally(values).spelling(), Spelling { order, rival }, "{values}");
+        assert_eq!(tally(values).orders(), (order, rival), "{values}");
     }
+}
+
+/// The day on which each value of a column begins.
+fn days(values: &str) -> String {
+    let spelling = tally(values).spelling();
+    let day = |value| spelling.read(value).map_or("?".to_owned(), |date| Period::Day.label(date));
+    values.split('|').map(day).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn unix_times_near_1970_have_the_unit_of_their_column() {
+    assert_eq!(days("946684800|86400|-315619200"), "2000-01-01 1970-01-02 1960-01-01");
+    assert_eq!(days("946684800000.0|31536000000.0|-315619200000.0"), "2000-01-01 1971-01-01 1960-01-01");
+    assert_eq!(days("1697535000|1697535000000|20231017|2023"), "2023-10-17 2023-10-17 2023-10-17 2023-01-01");
+    assert_eq!(days("-315619200"), "?");
+}
+
+#[test]
+fn short_years_lie_in_the_past_and_stay_together() {
+    assert_eq!(days("17/10/62|17/10/74"), "1962-10-17 1974-10-17");
+    assert_eq!(days("31/10/98|17/10/03|17/10/24"), "1998-10-31 2003-10-17 2024-10-17");
+    assert_eq!(days("17/10/14|17/10/22|17/10/33|17/10/45"), "1914-10-17 1922-10-17 1933-10-17 1945-10-17");
+}
+
+#[test]
+fn slavic_months_without_a_day_are_told_apart() {
+    assert_eq!(days("listopad 2023.|lip 2023.|listopad 2023"), "2023-10-01 2023-06-01 2023-11-01");
+    assert_eq!(days("červen 2023|červenec 2023"), "2023-06-01 2023-07-01");
 }
 
 proptest! {

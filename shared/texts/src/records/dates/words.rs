@@ -30,12 +30,36 @@ const MONTHS: &str = "january jänner janvier enero gennaio janeiro januari ян
 /// Finnish, Czech and Lithuanian write numbers instead of short names, and `pro` or `lap` are more often words.
 const LONG_MONTHS: &str = "tammikuuta ledna leden sausio|helmikuuta února únor vasario|maaliskuuta března březen kovo|\
     huhtikuuta dubna duben balandžio|toukokuuta května květen gegužės|kesäkuuta června červen birželio|\
-    heinäkuuta července liepos|elokuuta srpna srpen rugpjūčio|syyskuuta září rugsėjo|lokakuuta října říjen spalio|\
+    heinäkuuta července červenec liepos|elokuuta srpna srpen rugpjūčio|syyskuuta září rugsėjo|lokakuuta října říjen spalio|\
     marraskuuta listopadu lapkričio|joulukuuta prosince prosinec gruodžio";
 
 /// `listopada` is October here, but November in Polish.
-const CROATIAN_MONTHS: &str =
-    "siječnja|veljače|ožujka|travnja|svibnja|lipnja|srpnja|kolovoza|rujna|listopada|studenoga|prosinca";
+const CROATIAN_MONTHS: &str = "siječnja siječanj|veljače veljača|ožujka ožujak|travnja travanj|svibnja svibanj|lipnja lipanj|\
+    srpnja srpanj|kolovoza|rujna rujan|listopada|studenoga studeni|prosinca prosinac";
+
+/// Chinese and Japanese, where they do not write digits.
+const NUMBERED_MONTHS: &str = "一月|二月|三月|四月|五月|六月|七月|八月|九月|十月|十一月|十二月";
+
+/// The weekdays of one language each, English first. A bar ends each day, and the first two letters are enough.
+pub const WEEKS: [&str; 17] = [
+    "monday|tuesday|wednesday weds|thursday|friday|saturday|sunday",
+    "montag|dienstag|mittwoch|donnerstag|freitag|samstag|sonntag",
+    "lundi|mardi|mercredi|jeudi|vendredi|samedi|dimanche",
+    "lunes|martes|miércoles miercoles|jueves|viernes|sábado sabado|domingo",
+    "lunedì lunedi|martedì martedi|mercoledì mercoledi|giovedì giovedi|venerdì venerdi|sabato|domenica",
+    "segunda|terça terca|quarta|quinta|sexta|sábado sabado|domingo",
+    "maandag|dinsdag|woensdag|donderdag|vrijdag|zaterdag|zondag",
+    "måndag mandag|tisdag tirsdag|onsdag|torsdag|fredag|lördag lørdag|söndag søndag",
+    "maanantai|tiistai|keskiviikko|torstai|perjantai|lauantai|sunnuntai",
+    "понедельник пн|вторник|среда|четверг чт|пятница пт|суббота сб|воскресенье вс",
+    "понеділок пн|вівторок вт|середа ср|четвер чт|пʼятниця п'ятниця пт|субота сб|неділя нд",
+    "poniedziałek pn|wtorek|środa|czwartek|piątek pt|sobota|niedziela nd",
+    "pondělí|úterý|středa|čtvrtek|pátek|sobota|neděle",
+    "pazartesi pzt|salı|çarşamba|perşembe|cuma|cumartesi cmt|pazar paz",
+    "月曜日 月|火曜日 火|水曜日 水|木曜日 木|金曜日 金|土曜日 土|日曜日 日",
+    "星期一 周一|星期二 周二|星期三 周三|星期四 周四|星期五 周五|星期六 周六|星期日 星期天 周日",
+    "월요일 월|화요일 화|수요일 수|목요일 목|금요일 금|토요일 토|일요일 일",
+];
 
 /// Words that say nothing about the date. They can be shortened too.
 const FILLERS: &str = "monday tuesday wednesday thursday friday saturday sunday montag dienstag mittwoch donnerstag freitag samstag \
@@ -44,11 +68,6 @@ const FILLERS: &str = "monday tuesday wednesday thursday friday saturday sunday 
 
 /// More of them, which stand after a number.
 const JOINTS: &str = "del gada năm r р";
-
-/// Those of Italian, Portuguese, Dutch, Russian, Polish and Turkish. Next to a month's name, any language's will do.
-const WEEKDAYS: &str = "lunedì martedì mercoledì giovedì venerdì sabato domenica segunda terça quarta quinta sexta feira \
-    maandag dinsdag woensdag donderdag vrijdag zaterdag zondag понедельник вторник среда четверг пятница суббота воскресенье \
-    poniedziałek wtorek środa czwartek piątek sobota niedziela pazartesi salı çarşamba perşembe cumartesi pzt cmt";
 
 /// After these, a date is not the day that is meant.
 const QUALIFIERS: &str =
@@ -84,7 +103,15 @@ pub fn month(word: &str, is_croatian: bool) -> Option<u8> {
     };
 
     let croatian = if is_croatian { in_list(CROATIAN_MONTHS, is_long_enough) } else { None };
-    croatian.or_else(|| in_list(MONTHS, is_long_enough)).or_else(|| in_list(LONG_MONTHS, letters >= 5))
+    let usual = || in_list(MONTHS, is_long_enough).or_else(|| in_list(LONG_MONTHS, letters >= 5));
+    croatian.or_else(usual).or_else(|| in_list(NUMBERED_MONTHS, false))
+}
+
+/// From 1 for Monday, in one of the [`WEEKS`]. A whole name comes first, since Turkish `pazar` begins like `pazartesi`.
+pub fn weekday(word: &str, language: usize) -> Option<u8> {
+    let names = WEEKS.get(language).filter(|_| !word.is_empty() && !word.contains([' ', '|']))?;
+    let at = find(names, word, false).or_else(|| find(names, word, word.chars().count() > 1))?;
+    Some(names[..at].matches('|').count() as u8 + 1)
 }
 
 /// Vietnamese has this word before the number of a month.
@@ -101,7 +128,8 @@ pub fn is_joint(word: &str) -> bool {
 }
 
 pub fn is_weekday(word: &str) -> bool {
-    word.len() > 1 && find(WEEKDAYS, word, true).is_some() || word.contains(['曜', '星', '周', '요'])
+    let is_known = word == "feira" || (0..WEEKS.len()).any(|language| weekday(word, language).is_some());
+    is_known || word.contains(['曜', '星', '周', '요'])
 }
 
 pub fn is_qualifier(word: &str) -> bool {

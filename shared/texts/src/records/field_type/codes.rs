@@ -89,11 +89,11 @@ impl CodeTally {
         !self.has_decimal && highest <= USUAL_MINOR_MAX
     }
 
-    /// `values` is the number of all values.
-    pub fn verdict(&self, name: &str, values: usize, are_dates: bool) -> Codes<'_> {
+    /// `values` is the number of all values. If they are dates or have thousands, their dots `are_explained`.
+    pub fn verdict(&self, name: &str, values: usize, are_explained: bool) -> Codes<'_> {
         let word = last_word(name);
         let is_version = word == "version";
-        if 2 * self.codes <= values || are_dates && !is_version {
+        if 2 * self.codes <= values || are_explained && !is_version {
             return Codes::No;
         }
 

@@ -1,5 +1,6 @@
 //! Selects the texts of all questions: by values and ranges of their fields, or one by one.
 
+use super::date_order;
 use crate::page::browser::format::{count, shorten};
 use crate::page::browser::http::use_answer;
 use crate::page::state::fields::{Field, Fields, Value, written};
@@ -16,6 +17,7 @@ use node::state_machine::Document;
 use questions::fields::ValueKey;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use texts::dates::DateOrder;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
@@ -148,6 +150,15 @@ fn Menu(props: &MenuProps) -> Html {
     let others: Vec<&Value> = others.iter().map(|clause| &clause.value).collect();
     let among = passing(others.iter().copied());
 
+    let answered = use_state_eq(|| None);
+    let stated = if let Some(Test::Range { order, .. }) = test { order } else { None };
+    let order = answered.or(stated).filter(|_| field.dates.is_some());
+    let on_order = Callback::from(move |order| answered.set(Some(order)));
+    let question = field.is_ambiguous().then(|| date_order::question(field, order, &on_order));
+    if question.is_some() && order.is_none() {
+        return html! { <>{ question }</> };
+    }
+
     // It answers whether the test makes sense. `None` removes the field's clause.
     let apply = {
         let MenuProps { fields, at, chosen, on_choose } = props;
@@ -178,12 +189,13 @@ fn Menu(props: &MenuProps) -> Html {
     let is_listed = field.dates.is_none() && (!is_ranged || !field.values.is_empty());
     html! {
         <>
+            { question }
             <div class="choices presets">
-                { for presets(field).into_iter().map(|(label, test)| preset(label, Some(test))) }
+                { for presets(field, order).into_iter().map(|(label, test)| preset(label, Some(test))) }
                 { test.is_some().then(|| preset("All".to_owned(), None)) }
             </div>
             if is_ranged {
-                <Range fields={props.fields.clone()} at={props.at} test={test.clone()} apply={&apply} />
+                <Range fields={props.fields.clone()} at={props.at} test={test.clone()} {order} apply={&apply} />
             }
             if is_listed {
                 <Values fields={props.fields.clone()} at={props.at} {test} among={among.map(Rc::new)} others={all_of(&others)} {apply} />
@@ -193,7 +205,7 @@ fn Menu(props: &MenuProps) -> Html {
 }
 
 /// What most people want of a scale, of dates and of years.
-fn presets(field: &Field) -> Vec<(String, Test)> {
+fn presets(field: &Field, order: Option<DateOrder>) -> Vec<(String, Test)> {
     if let [one, two, .., last_but_one, last] = &field.values[..]
         && field.ends_of_scale().is_some()
     {
@@ -204,7 +216,7 @@ fn presets(field: &Field) -> Vec<(String, Test)> {
         return vec![end("Low", [one, two]), end("High", [last_but_one, last])];
     }
 
-    let periods = match &field.dates {
+    let periods = match field.dates_in(order) {
         Some(dates) => dates.recent_periods().into_iter().map(|period| [period.clone(), period]).collect(),
         None => {
             let ends = field.spans.iter().filter_map(|span| span.label.split_once(" to "));
@@ -212,15 +224,17 @@ fn presets(field: &Field) -> Vec<(String, Test)> {
         }
     };
     let preset = |[from, to]: [String; 2]| {
-        (if from == to { from.clone() } else { format!("{from}–{to}") }, Test::Range { from, to })
+        (if from == to { from.clone() } else { format!("{from}–{to}") }, Test::Range { from, to, order })
     };
     let mut presets: Vec<_> = periods.into_iter().map(preset).collect();
 
     // People want the long tail of points, likes or prices as a whole.
     for span in field.spans.iter().skip(1).take(2).filter(|_| !field.is_time()) {
         if let Some((from, _)) = span.label.split_once(" to ") {
-            presets
-                .push((format!("{from} or more"), Test::Range { from: from.to_owned(), to: String::new() }));
+            presets.push((
+                format!("{from} or more"),
+                Test::Range { from: from.to_owned(), to: String::new(), order },
+            ));
         }
     }
     presets
@@ -231,6 +245,9 @@ struct ControlProps {
     fields: Fields,
     at: usize,
     test: Option<Test>,
+    /// The order of day and month that the user has chosen.
+    #[prop_or_default]
+    order: Option<DateOrder>,
     /// The texts that pass the filters on other fields, if there are any.
     #[prop_or_default]
     among: Option<Rc<BTreeSet<DocumentId>>>,
@@ -247,7 +264,7 @@ fn Range(props: &ControlProps) -> Html {
     let is_wrong = use_state_eq(|| false);
     // Set only when the filter changes, so that cluster events do not overwrite typing.
     use_effect_with((props.test.clone(), inputs.clone()), |(test, inputs)| {
-        let ends = if let Some(Test::Range { from, to }) = test { [&**from, &**to] } else { [""; 2] };
+        let ends = if let Some(Test::Range { from, to, .. }) = test { [&**from, &**to] } else { [""; 2] };
         for (input, end) in inputs.iter().zip(ends) {
             input.cast::<HtmlInputElement>().inspect(|input| input.set_value(end));
         }
@@ -257,11 +274,12 @@ fn Range(props: &ControlProps) -> Html {
         let inputs = inputs.clone();
         let apply = props.apply.clone();
         let is_wrong = is_wrong.setter();
+        let order = props.order;
         move |event: SubmitEvent| {
             event.prevent_default();
             let [from, to] = inputs.each_ref().map(|input| value_in(input).trim().to_owned());
             let is_open = from.is_empty() && to.is_empty();
-            let is_valid = apply.emit((!is_open).then_some(Test::Range { from, to }));
+            let is_valid = apply.emit((!is_open).then_some(Test::Range { from, to, order }));
             is_wrong.set(!is_valid);
             if is_valid {
                 close_menu(&event);
@@ -269,7 +287,7 @@ fn Range(props: &ControlProps) -> Html {
         }
     };
 
-    let [lowest, highest] = field.extremes();
+    let [lowest, highest] = field.extremes(props.order);
     let [from, to] = inputs;
     html! {
         <form class="range" autocomplete="off" {onsubmit}>

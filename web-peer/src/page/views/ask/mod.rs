@@ -7,6 +7,7 @@ mod collocates;
 mod comparison;
 mod concordance;
 mod counted;
+mod date_order;
 mod dispersion;
 mod excerpt;
 mod figures;

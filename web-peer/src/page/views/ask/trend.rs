@@ -3,13 +3,14 @@
 use super::concordance::Concordance;
 use super::counted::use_counted;
 use super::figures::{forms, without};
-use super::{centre, changes, tabular};
+use super::{centre, changes, date_order, tabular};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, plural, rate, sentence, shorten};
 use crate::page::charts::multiples::{self, Kind, Mark, Multiples, Panel};
 use crate::page::charts::{Chart, Content, Figure, offer, scale};
 use crate::page::state::analysis::use_analysis;
 use crate::page::state::basis::{Ids, use_reported_texts};
+use crate::page::state::dates::monthly;
 use crate::page::state::fields::{Field, Fields, Value};
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
@@ -25,7 +26,7 @@ use crate::page::widgets::settings::settings;
 use base::limits;
 use measures::per_million;
 use questions::changes::Changes;
-use questions::fields::{number_of, positions};
+use questions::fields::{FieldName, Scale, positions};
 use questions::mentions::{self, Mentions};
 use questions::parts::FRONT_MATTER;
 use questions::selection::equality;
@@ -135,8 +136,9 @@ pub fn Trend(props: &Props) -> Html {
     let by = if [BY_PART, BY_TEXT].contains(&by) { "" } else { by };
     let folder = use_folder();
 
-    // The axis depends on the fields of the tables.
-    let is_waiting = model.has_tables() && model.summary.is_none();
+    // The axis depends on the fields of the tables, and on the user if its dates are ambiguous.
+    let order_question = order_question(props, by);
+    let is_waiting = model.has_tables() && model.summary.is_none() || order_question.is_some();
 
     // Without a search, the chart shows the words that have changed most.
     let is_overview = words.is_empty();
@@ -228,7 +230,9 @@ pub fn Trend(props: &Props) -> Html {
         </>
     };
 
+    let is_asking = order_question.is_some();
     let first = match (&*chart, changes.as_deref()) {
+        _ if let Some(question) = order_question => question,
         (Some(chart), _) => {
             html! { <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} /> }
         }
@@ -251,8 +255,10 @@ pub fn Trend(props: &Props) -> Html {
         }
         _ => without(answer.as_deref()),
     };
-    let is_awaited =
-        chart.is_none() && answer.is_none() && (!words.is_empty() || has_changes && changes.is_none());
+    let is_awaited = !is_asking
+        && chart.is_none()
+        && answer.is_none()
+        && (!words.is_empty() || has_changes && changes.is_none());
     html! {
         <div id="trend">
             if let Some(last) = last.borrow().as_ref().filter(|_| chart.is_some() || is_awaited) {
@@ -281,13 +287,29 @@ pub fn Trend(props: &Props) -> Html {
     }
 }
 
+/// The question about the order of day and month, if the axis has ambiguous dates and states none.
+fn order_question(props: &Props, by: &str) -> Option<Html> {
+    let is_stated =
+        FieldName::parse(by, &|name| props.fields.iter().any(|it| it.name == name)).order.is_some();
+    let field = field_of_axis(&props.fields, by).filter(|field| field.is_ambiguous() && !is_stated)?;
+
+    let asked = [&props.words, &field.name, &props.group, &props.texts].map(String::clone);
+    let is_share = props.is_share;
+    let on_choose = props.on_ask.reform(move |order| {
+        let [words, name, group, texts] = asked.clone();
+        Question::Trend { words, by: monthly(&name, order), group, is_share, texts }
+    });
+    Some(date_order::question(field, None, &on_choose))
+}
+
 /// Whether the steps of an axis follow each other, so that words can rise and fall along it.
 fn is_ordered(fields: &[Field], by: &str) -> bool {
     field_of_axis(fields, by).is_some_and(|field| field.dates.is_some() || field.is_numeric())
 }
 
 fn field_of_axis<'a>(fields: &'a [Field], by: &str) -> Option<&'a Field> {
-    fields.iter().find(|field| field.name == by || field.groupings().iter().any(|[name, _]| name == by))
+    let name = FieldName::parse(by, &|name| fields.iter().any(|field| field.name == name)).name;
+    fields.iter().find(|field| field.name == by || field.name == name && field.dates.is_some())
 }
 
 /// `by month, split by author, share of texts`.
@@ -453,9 +475,9 @@ fn timeline(fields: &[Field], stored: usize) -> Option<&Field> {
         fields.iter().filter(is_usual).filter(|field| field.choices().next().is_some()).filter(|field| {
             let mut values = field.every().iter().map(|value| value.label.as_str());
             if is_year(field) {
-                values.all(|value| number_of(value).is_some())
+                values.all(|value| field.scale.quantity(value).is_some())
             } else {
-                positions(values).is_some()
+                matches!(field.scale, Scale::Calendar(_)) || positions(values).is_some()
             }
         });
     numeric.min_by_key(|field| !is_year(field))
