@@ -159,7 +159,13 @@ impl<'a> Comparison<'a> {
         if stated.is_some() || !is_code(bound) || !bound.contains('.') || !self.tally.may_be_versions() {
             return None;
         }
-        let as_codes = self.each(|value| Some(self.relation.holds(compare_codes(value, bound)?)));
+
+        // `0,5`, `1.2K` and the `1.200` that stands for 1200 are no versions.
+        let is_decimal =
+            |value: &str| value.parse().is_ok_and(|number: f64| self.scale.bound(value) == Some(number));
+        let as_codes = self.each(|value| {
+            Some(self.relation.holds(compare_codes(value, bound).filter(|_| is_decimal(value))?))
+        });
         let differs = truths
             .iter()
             .zip(as_codes)

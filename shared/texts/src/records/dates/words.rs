@@ -40,26 +40,24 @@ const CROATIAN_MONTHS: &str = "siječnja siječanj|veljače veljača|ožujka ož
 /// Chinese and Japanese, where they do not write digits.
 const NUMBERED_MONTHS: &str = "一月|二月|三月|四月|五月|六月|七月|八月|九月|十月|十一月|十二月";
 
-/// The weekdays of one language each, English first. A bar ends each day, and the first two letters are enough.
-pub const WEEKS: [&str; 17] = [
-    "monday|tuesday|wednesday weds|thursday|friday|saturday|sunday",
-    "montag|dienstag|mittwoch|donnerstag|freitag|samstag|sonntag",
-    "lundi|mardi|mercredi|jeudi|vendredi|samedi|dimanche",
-    "lunes|martes|miércoles miercoles|jueves|viernes|sábado sabado|domingo",
-    "lunedì lunedi|martedì martedi|mercoledì mercoledi|giovedì giovedi|venerdì venerdi|sabato|domenica",
-    "segunda|terça terca|quarta|quinta|sexta|sábado sabado|domingo",
-    "maandag|dinsdag|woensdag|donderdag|vrijdag|zaterdag|zondag",
-    "måndag mandag|tisdag tirsdag|onsdag|torsdag|fredag|lördag lørdag|söndag søndag",
-    "maanantai|tiistai|keskiviikko|torstai|perjantai|lauantai|sunnuntai",
-    "понедельник пн|вторник|среда|четверг чт|пятница пт|суббота сб|воскресенье вс",
-    "понеділок пн|вівторок вт|середа ср|четвер чт|пʼятниця п'ятниця пт|субота сб|неділя нд",
-    "poniedziałek pn|wtorek|środa|czwartek|piątek pt|sobota|niedziela nd",
-    "pondělí|úterý|středa|čtvrtek|pátek|sobota|neděle",
-    "pazartesi pzt|salı|çarşamba|perşembe|cuma|cumartesi cmt|pazar paz",
-    "月曜日 月|火曜日 火|水曜日 水|木曜日 木|金曜日 金|土曜日 土|日曜日 日",
-    "星期一 周一|星期二 周二|星期三 周三|星期四 周四|星期五 周五|星期六 周六|星期日 星期天 周日",
-    "월요일 월|화요일 화|수요일 수|목요일 목|금요일 금|토요일 토|일요일 일",
-];
+/// The weekdays, in English first. A bar ends each day and a semicolon each language. The first two letters are enough.
+const WEEKS: &str = "monday|tuesday|wednesday weds|thursday|friday|saturday|sunday;\
+    montag|dienstag|mittwoch|donnerstag|freitag|samstag|sonntag;\
+    lundi|mardi|mercredi|jeudi|vendredi|samedi|dimanche;\
+    lunes|martes|miércoles miercoles|jueves|viernes|sábado sabado|domingo;\
+    lunedì lunedi|martedì martedi|mercoledì mercoledi|giovedì giovedi|venerdì venerdi|sabato|domenica;\
+    segunda|terça terca|quarta|quinta|sexta|sábado sabado|domingo;\
+    maandag|dinsdag|woensdag|donderdag|vrijdag|zaterdag|zondag;\
+    måndag mandag|tisdag tirsdag|onsdag|torsdag|fredag|lördag lørdag|söndag søndag;\
+    maanantai|tiistai|keskiviikko|torstai|perjantai|lauantai|sunnuntai;\
+    понедельник пн|вторник|среда|четверг чт|пятница пт|суббота сб|воскресенье вс;\
+    понеділок пн|вівторок вт|середа ср|четвер чт|пʼятниця п'ятниця пт|субота сб|неділя нд;\
+    poniedziałek pn|wtorek|środa|czwartek|piątek pt|sobota|niedziela nd;\
+    pondělí|úterý|středa|čtvrtek|pátek|sobota|neděle;\
+    pazartesi pzt|salı|çarşamba|perşembe|cuma|cumartesi cmt|pazar paz;\
+    月曜日 月|火曜日 火|水曜日 水|木曜日 木|金曜日 金|土曜日 土|日曜日 日;\
+    星期一 周一|星期二 周二|星期三 周三|星期四 周四|星期五 周五|星期六 周六|星期日 星期天 周日;\
+    월요일 월|화요일 화|수요일 수|목요일 목|금요일 금|토요일 토|일요일 일";
 
 /// Words that say nothing about the date. They can be shortened too.
 const FILLERS: &str = "monday tuesday wednesday thursday friday saturday sunday montag dienstag mittwoch donnerstag freitag samstag \
@@ -79,7 +77,7 @@ const AFTERNOON: &str = "pm 下午 中午 晚上 午後 오후 ös μμ م ch pt
 
 /// Where in a list the first name begins that has this start, or that is this word.
 fn find(names: &str, word: &str, may_be_shortened: bool) -> Option<usize> {
-    let is_edge = |at: usize| matches!(names.as_bytes().get(at), None | Some(b' ' | b'|'));
+    let is_edge = |at: usize| matches!(names.as_bytes().get(at), None | Some(b' ' | b'|' | b';'));
     let is_name = |at: &usize| is_edge(at.wrapping_sub(1)) && (may_be_shortened || is_edge(at + word.len()));
     names.match_indices(word).map(|(at, _)| at).find(is_name)
 }
@@ -107,9 +105,15 @@ pub fn month(word: &str, is_croatian: bool) -> Option<u8> {
     croatian.or_else(usual).or_else(|| in_list(NUMBERED_MONTHS, false))
 }
 
-/// From 1 for Monday, in one of the [`WEEKS`]. A whole name comes first, since Turkish `pazar` begins like `pazartesi`.
+/// The numbers of the languages whose weekdays are known.
+pub fn languages() -> std::ops::Range<usize> {
+    0..WEEKS.split(';').count()
+}
+
+/// From 1 for Monday, in one of the [`languages`]. A whole name comes first, since Turkish `pazar` begins like `pazartesi`.
 pub fn weekday(word: &str, language: usize) -> Option<u8> {
-    let names = WEEKS.get(language).filter(|_| !word.is_empty() && !word.contains([' ', '|']))?;
+    let names =
+        WEEKS.split(';').nth(language).filter(|_| !word.is_empty() && !word.contains([' ', '|', ';']))?;
     let at = find(names, word, false).or_else(|| find(names, word, word.chars().count() > 1))?;
     Some(names[..at].matches('|').count() as u8 + 1)
 }
@@ -128,7 +132,7 @@ pub fn is_joint(word: &str) -> bool {
 }
 
 pub fn is_weekday(word: &str) -> bool {
-    let is_known = word == "feira" || (0..WEEKS.len()).any(|language| weekday(word, language).is_some());
+    let is_known = word == "feira" || word.len() > 1 && find(WEEKS, word, true).is_some();
     is_known || word.contains(['曜', '星', '周', '요'])
 }
 

@@ -59,7 +59,11 @@ impl<'a> Amount<'a> {
         let first_digit = value.bytes().take(PREFIX_BYTES_MAX).position(|byte| byte.is_ascii_digit())?;
         let is_prefix = |prefix: &str| {
             let currency = currency_in(prefix);
-            currency.is_empty() || currency.ends_with(CURRENCY_SIGNS) || is_among(CURRENCY_NAMES, currency)
+            // The letters of `US$` and `R$` name a country.
+            let is_country = |letters: &str| letters.bytes().all(|byte| byte.is_ascii_uppercase());
+            currency.is_empty()
+                || currency.strip_suffix(CURRENCY_SIGNS).is_some_and(is_country)
+                || is_among(CURRENCY_NAMES, currency)
         };
 
         // The point of `.5` belongs to the number, but that of `Rs.5` does not.
@@ -94,6 +98,9 @@ impl<'a> Amount<'a> {
         let words = self.rest.trim_start();
         let end = words.find(|sign: char| !sign.is_alphanumeric()).unwrap_or(words.len());
         let (word, rest) = words.split_at(end);
+        if word.is_empty() {
+            return None;
+        }
 
         let doubtful = DOUBTFUL_MULTIPLIERS.iter().filter(|_| may_be_doubtful);
         let (_, power) = MULTIPLIERS.iter().chain(doubtful).find(|(names, _)| is_among(names, word))?;
@@ -119,12 +126,15 @@ impl<'a> Amount<'a> {
     }
 
     pub fn number(&self, mark: DecimalMark) -> Option<f64> {
-        let (whole, fraction) = self.parts(mark)?;
-
-        // A multiplication would round: 1.1 times 1000 is not 1100.
-        let mut plain: String = whole.chars().filter(char::is_ascii_digit).collect();
-        plain.extend([".", fraction, "e", &self.power.to_string()]);
-        let number = plain.parse().ok().filter(|number: &f64| number.is_finite())?;
+        // A multiplication would round, so the number is written out with its exponent.
+        let respelt = || {
+            let (whole, fraction) = self.parts(mark)?;
+            let whole: String = whole.chars().filter(char::is_ascii_digit).collect();
+            format!("{whole}.{fraction}e{}", self.power).parse().ok()
+        };
+        let may_be_plain = mark == DecimalMark::Point && self.power == 0;
+        let plain = if may_be_plain { self.digits.parse().ok() } else { None };
+        let number = plain.or_else(respelt).filter(|number: &f64| number.is_finite())?;
         Some(if self.is_negative { -number } else { number })
     }
 }

@@ -1,7 +1,7 @@
 //! Columns of months or weekdays by name. A single `May` may be a person, so all values of a field decide together.
 
 use super::amount::is_among;
-use crate::records::dates::words::{WEEKS, month, weekday};
+use crate::records::dates::words::{languages, month, weekday};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A column with more different values has other things than months.
@@ -92,8 +92,7 @@ impl CalendarTally {
             if is_telling { known.iter().map(|(.., times)| times).sum() } else { 0 }
         };
         let months = [false, true].map(|is_croatian| Calendar::Months { is_croatian });
-        let calendars =
-            months.into_iter().chain((0..WEEKS.len()).map(|language| Calendar::Weekdays { language }));
+        let calendars = months.into_iter().chain(languages().map(|language| Calendar::Weekdays { language }));
         let (best, misfits) =
             calendars.map(|it| (it, all - fitting(it))).min_by_key(|(_, misfits)| *misfits)?;
         (misfits < all && MISTAKE_RATIO * misfits <= all).then_some(best)

@@ -153,13 +153,18 @@ impl Notation {
         }
 
         let first = self.scaled(Amount::of(value)?);
-        let rest = first.rest.trim_start();
-        if let Some(rest) = ["+", "or more", "or older"].iter().find_map(|word| rest.strip_prefix(word)) {
-            let low = self.number(first).filter(|_| self.has_own_unit(first.with_rest(rest)));
-            return between(low?, f64::INFINITY);
+        if let Some(open) = without_open_end(first) {
+            return between(self.number(open).filter(|_| self.has_own_unit(open))?, f64::INFINITY);
         }
         between(self.number(first)?, self.bound(end_of_range(first)?)?)
     }
+}
+
+/// The `65 years` of `65+ years` and of `65 years or more`.
+fn without_open_end(amount: Amount<'_>) -> Option<Amount<'_>> {
+    let worded =
+        || [" or more", " or older", " and over"].iter().find_map(|end| amount.rest.strip_suffix(end));
+    Some(amount.with_rest(amount.rest.strip_prefix('+').or_else(worded)?))
 }
 
 /// The `24 years` of `18 to 24 years`.
@@ -263,7 +268,7 @@ impl NumberTally {
         let last =
             end_of_range(amount).and_then(Amount::of).map(|it| it.with_multiplier(false).unwrap_or(it));
         let last = last.unwrap_or(amount);
-        self.add_unit(last.with_rest(last.rest.trim_start_matches('+')), times);
+        self.add_unit(without_open_end(last).unwrap_or(last), times);
     }
 
     fn add_digits(&mut self, amount: Amount<'_>, times: usize) {

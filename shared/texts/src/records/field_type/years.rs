@@ -30,9 +30,10 @@ pub fn year_of(value: &str) -> Option<f64> {
     let (before, rest) = value.split_at(value.find(|sign: char| sign.is_ascii_digit())?);
     let is_month = |word: &str| word.len() > 2 && month(word, false).is_some();
     let is_qualifier = |word: &str| is_among(QUALIFIERS, word) || is_month(word);
-    if !words(before).all(is_qualifier)
-        || !before.chars().all(|it| it.is_alphabetic() || " .,[(?".contains(it))
-    {
+    // Looking up a month is slow, and the many ids such as `user1234` need none.
+    let is_set_off = !before.ends_with(char::is_alphabetic) || is_among(QUALIFIERS, before);
+    let has_only_words = before.chars().all(|sign| sign.is_alphabetic() || " .,[(?".contains(sign));
+    if !is_set_off || !has_only_words || !words(before).all(is_qualifier) {
         return None;
     }
 

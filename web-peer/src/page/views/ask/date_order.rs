@@ -11,7 +11,8 @@ pub fn question(field: &Field, chosen: Option<DateOrder>, on_choose: &Callback<D
     let Some(dates) = &field.dates else { return Html::default() };
     let orders = dates.orders();
     let day = |label: &str, order| Some(Period::Day.label(dates.spelling().in_order(order).read(label)?));
-    let is_telling = |label: &&str| matches!(orders[..], [one, other] if day(label, one) != day(label, other));
+    let is_telling =
+        |label: &&str| matches!(orders[..], [one, other] if day(label, one) != day(label, other));
     let example = field.every().iter().map(|value| &*value.label).find(is_telling).unwrap_or_default();
 
     let button = |&order: &DateOrder| {

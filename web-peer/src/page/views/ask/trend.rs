@@ -477,7 +477,7 @@ fn timeline(fields: &[Field], stored: usize) -> Option<&Field> {
             if is_year(field) {
                 values.all(|value| field.scale.quantity(value).is_some())
             } else {
-                matches!(field.scale, Scale::Calendar(_)) || positions(values).is_some()
+                matches!(field.scale, Scale::Calendar(_)) && field.is_numeric() || positions(values).is_some()
             }
         });
     numeric.min_by_key(|field| !is_year(field))
