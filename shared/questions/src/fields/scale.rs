@@ -57,7 +57,7 @@ impl Scale {
             None => {}
         }
         if let Some(order) = field.order {
-            return (Scale::Dates(selected.dates.spelling().in_order(order)), None);
+            return (Scale::Dates(spelling_of(&selected.dates, everywhere).in_order(order)), None);
         }
 
         let own = Scale::of(name, selected);
@@ -120,11 +120,14 @@ impl Scale {
 /// The selected texts decide. If they cannot, the others may.
 pub(crate) fn spelling_of(selected: &DateTally, everywhere: Everywhere<'_>) -> Spelling {
     let own = selected.spelling();
-    if own.rival().is_none() {
+    if own.rival().is_none() && !selected.is_open() {
         return own;
     }
+
     let all = everywhere().dates;
-    if all.are_dates() && all.spelling().rival().is_none() { all.spelling() } else { own }
+    let of_all = all.spelling();
+    let settles_order = own.rival().is_some() && all.are_dates() && of_all.rival().is_none();
+    if settles_order { of_all } else { of_all.in_order(own.order).ordered_like(own) }
 }
 
 /// `6.30.0` is `6.30`, but `007` is not `7`.

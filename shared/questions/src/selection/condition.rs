@@ -398,6 +398,24 @@ mod tests {
     }
 
     #[test]
+    fn texts_that_are_not_selected_have_a_say_in_how_the_others_are_read() {
+        for (condition, values) in [
+            ("date<2", "1,125|0,5"),
+            ("date<1920", "17 Oct 14|17 Oct 22|17 Oct 33|17 Oct 45"),
+            ("date<1961-01", "-315619200|946684800|978307200"),
+            ("date<January", "April|Zoe"),
+        ] {
+            let texts = texts_with(values, '|');
+            let texts: Vec<&Fields> = texts.iter().collect();
+            assert_eq!(
+                Condition::read(condition).unwrap().test(&texts[..1], &texts).unwrap(),
+                [true],
+                "{condition}"
+            );
+        }
+    }
+
+    #[test]
     fn spaces_and_accents_are_compared_as_they_look() {
         check("date=a\u{3000}b", "a b|a\u{a0}b|a  b|ab", "xxx-", "");
         check("date!=e\u{301}  a", "\u{e9} a|e a", "-x", "");

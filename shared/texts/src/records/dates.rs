@@ -316,6 +316,12 @@ impl DateTally {
         2 * self.serials > self.values
     }
 
+    /// Whether further values may change the century of these dates, or give them a unit of Unix time.
+    pub fn is_open(&self) -> bool {
+        let has_short_years = self.readings.iter().any(|reading| !reading.short_years.is_empty());
+        has_short_years || self.dates == 0 && self.units == [0; 4]
+    }
+
     /// The spelling that fits most values.
     pub fn spelling(&self) -> Spelling {
         let (order, rival) = self.orders();

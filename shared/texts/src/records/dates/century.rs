@@ -38,6 +38,10 @@ impl ShortYears {
         self.0 |= 1 << year.rem_euclid(100);
     }
 
+    pub fn is_empty(self) -> bool {
+        self.0 == 0
+    }
+
     /// Letters from `20` to `45` stay together, although a single `20` is 2020.
     pub fn century(self) -> Century {
         let has = |year: i32| self.0 >> year.rem_euclid(100) & 1 == 1;
