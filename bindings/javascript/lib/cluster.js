@@ -75,6 +75,14 @@ class Cluster {
     return this.#connection.json("cluster");
   }
 
+  async wordRules() {
+    return (await this.#connection.json("word-rules")).mode;
+  }
+
+  async setWordRules(mode) {
+    await this.#connection.fetch("word-rules", { method: "PUT", body: JSON.stringify({ mode }) });
+  }
+
   async get(key) {
     try {
       return await this.#connection.fetch(keyPath(key));

@@ -21,7 +21,7 @@ export type Fields = { [field: string]: unknown };
 
 /** The options of every function. */
 export interface Options {
-  /** The word rules: `words` (the default), `words,case`, `unicode`, `ascii`, `whitespace` and others. */
+  /** The word rules: `words`, `words,case`, `unicode`, `ascii` and others. By default the room's, or `words` for files. */
   mode?: string;
   /** Takes fields from file names: `author year` for `Austen 1815.txt`, or `author/title` to use the folder. */
   fields?: string;
@@ -49,8 +49,10 @@ export interface ListOptions extends Options, FormOptions {
   min?: number;
   /** Hides the function words of languages such as `english`. */
   stopWords?: string | Iterable<string>;
-  /** Shows words such as `not`, although `stopWords` has them. */
+  /** Shows words such as `not`, although `stopWords` has them. Phrases always keep them. */
   keepNegations?: boolean;
+  /** Shows these words, although `stopWords` has them: `war,die`. */
+  keepWords?: string;
   /** Hides these words. */
   without?: string | Iterable<string>;
 }
@@ -369,7 +371,7 @@ export interface Cluster {
   passage: Method<typeof passage>;
   keywords: Method<typeof keywords>;
   variety: Method<typeof variety>;
-  /** `cluster.where(a).compare(cluster)` compares a selection with all other texts. */
+  /** `cluster.where(a).compare(cluster)` compares a selection with the other texts that have its fields. */
   compare: Method<typeof compare>;
   /** Selects texts by ids, names or conditions, such as `author=Austen & year<1815`. A comma means "or". */
   where(selection: string): Cluster;
@@ -389,6 +391,10 @@ export interface Cluster {
   remove(document: string, options?: { keepResults?: boolean }): Promise<void>;
   /** Returns the members, the leader and the health of the cluster. */
   status(): Promise<Status>;
+  /** Returns the word rules of the room, which each count and question without `mode` uses. */
+  wordRules(): Promise<string>;
+  /** Sets the word rules of the room for everyone, such as `words,elision`. */
+  setWordRules(mode: string): Promise<void>;
   /** Reads a key, linearizably. */
   get(key: string): Promise<{ value: Uint8Array; version: number } | undefined>;
   /**

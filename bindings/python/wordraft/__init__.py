@@ -13,7 +13,8 @@ which ``pandas.DataFrame`` takes directly. `wordraft.dask` counts on a Dask clus
 The functions also accept these options:
 
 mode
-    The word rules: ``"words"`` (the default), ``"words,case"``, ``"unicode"``, ``"ascii"`` and others.
+    The word rules: ``"words"``, ``"words,case"``, ``"unicode"``, ``"ascii"`` and others. By default, a `Cluster` uses
+    those of its room, and files are read with ``"words"``.
 fields
     Takes fields from file names: ``"author year"`` for ``Austen 1815.txt``, or ``"author/title"`` to use the folder.
 encoding
@@ -33,7 +34,9 @@ Most questions also accept these:
 documents
     Selects texts by names or conditions, such as ``"author=Austen & year<1815"``. Not for `compare`.
 keep_negations
-    Shows words such as "not", although `stop_words` has them.
+    Shows words such as "not", although `stop_words` has them. Phrases always keep them.
+keep_words
+    Shows these words, although `stop_words` has them: ``"war,die"``.
 forms, lemmas
     Group word forms by the stemmer of a language such as ``"english"``, or by a file with lines such as
     ``go -> goes, went``. Except in `count` and `ngrams`, the summary's `forms` lists the members.

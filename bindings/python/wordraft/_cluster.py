@@ -87,7 +87,7 @@ class Cluster(_questions.Stored):
         """Selects texts by ids, names or conditions, such as ``"author=Austen & year<1815"``. A comma means "or".
 
         ``cluster.where(a).compare(cluster.where(b))`` compares two selections, and
-        ``cluster.where(a).compare(cluster)`` one with all other texts.
+        ``cluster.where(a).compare(cluster)`` one with the other texts that have its fields.
         """
         if self._selection is not None:
             raise ValueError("these texts are already selected; join the conditions with & instead")
@@ -131,6 +131,14 @@ class Cluster(_questions.Stored):
     def status(self) -> Any:
         """Returns the members, the leader and the health of the cluster."""
         return json.loads(self._connection.fetch("GET", "cluster")[1])
+
+    def word_rules(self) -> str:
+        """Returns the word rules of the room, which each count and question without `mode` uses."""
+        return str(json.loads(self._connection.fetch("GET", "word-rules")[1])["mode"])
+
+    def set_word_rules(self, mode: str) -> None:
+        """Sets the word rules of the room for everyone, such as ``"words,elision"``."""
+        self._connection.fetch("PUT", "word-rules", json.dumps({"mode": mode}).encode())
 
     def get(self, key: str) -> Entry | None:
         """Reads a key, linearizably. Returns None if it does not exist."""

@@ -72,6 +72,7 @@ class ListOptions(FormOptions, total=False):
     """The options of functions that list words."""
 
     keep_negations: bool
+    keep_words: str
 
 
 class PartOptions(QuestionOptions, total=False):

@@ -147,10 +147,16 @@ impl Call {
         Ok(Call { function: function.to_owned(), options, common, analysis, own })
     }
 
-    /// `stored` is the selection of a cluster, if it has one.
-    pub(crate) fn question<Q: Question>(&self, stored: Option<&str>) -> Result<Ask<Q>, Error> {
-        let ask = self.ask(self.own()?, stored)?;
+    pub(crate) fn question_on_files<Q: Question>(&self) -> Result<Ask<Q>, Error> {
+        let ask = self.ask(self.own()?, None)?;
         ask.check().map_err(file_error)?;
+        Ok(ask)
+    }
+
+    /// `stored` is the selection of the cluster, if it has one.
+    pub(crate) fn question_on_cluster<Q: Question>(&self, stored: Option<&str>) -> Result<Ask<Q>, Error> {
+        let ask = self.ask(self.own()?, stored)?;
+        ask.check_for_room().map_err(file_error)?;
         Ok(ask)
     }
 
@@ -162,12 +168,12 @@ impl Call {
             length = 1;
         }
 
-        self.analysis.check(self.common.mode).map_err(file_error)?;
+        self.analysis.check(self.common.word_rules()).map_err(file_error)?;
         self.ask(Counting::new(length, min), stored)
     }
 
     pub(crate) fn comparison(&self) -> Result<Ask<Compare>, Error> {
-        self.analysis.check(self.common.mode).map_err(file_error)?;
+        self.analysis.check(self.common.word_rules()).map_err(file_error)?;
         self.ask(self.own()?, None)
     }
 

@@ -72,7 +72,7 @@ impl<T: Transport> Room<'_, T> {
     }
 
     async fn question<Q: Question>(&self, texts: Option<&str>) -> Result<Table, Error> {
-        let ask = self.call.question::<Q>(texts)?;
+        let ask = self.call.question_on_cluster::<Q>(texts)?;
         let (mut answer, pages) = self.client.answer(&ask).await?;
 
         let mut pages = pin!(pages);
@@ -108,7 +108,7 @@ impl<T: Transport> Room<'_, T> {
         let options = api::Options { mode, top: api::top_default(), verify: api::verify_default(), sequence };
         let id = self.client.submit(&Submission { documents, options }).await?;
         let job = check_done(self.client.until_ended(id, |_| Ok::<_, Error>(())).await?)?;
-        if job.mode != mode {
+        if let Some(mode) = mode.filter(|mode| *mode != job.mode) {
             let message = format!("not all members are known to support the mode {mode}");
             return Err(Error::new(code::NOT_READY, message, "upgrade them, or use the mode unicode"));
         }
@@ -117,7 +117,7 @@ impl<T: Transport> Room<'_, T> {
         let fetch = async || self.client.words(&listing, ask.limit.unwrap_or(u64::MAX)).await;
         let words = self.client.retry(true, &|_| {}, fetch).await?.words;
         let (total, unique) = job.figures.map(|figures| (figures.total, figures.unique)).unzip();
-        let answer = json!({ "words": words, "mode": mode, "total": total, "unique": unique });
+        let answer = json!({ "words": words, "mode": job.mode, "total": total, "unique": unique });
         Ok(Table::of("count", answer).after(ask.option_warnings()))
     }
 

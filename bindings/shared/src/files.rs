@@ -108,7 +108,7 @@ impl Call {
     pub(crate) fn files(&self, inputs: Vec<Input>, cancelled: &Arc<AtomicBool>) -> Result<Files, Error> {
         self.options.check(&inputs)?;
         let cancelled = cancelled.clone();
-        Ok(Files::new(inputs, self.options.settings(self.common.mode)?)
+        Ok(Files::new(inputs, self.options.settings(self.common.word_rules())?)
             .with_sheet(self.options.sheet.clone())
             .with_genre(self.options.read_as)
             .with_progress(move |_| {
@@ -142,7 +142,7 @@ impl Call {
     }
 
     fn answer<Q: Question>(&self, files: &Files) -> Result<Table, Error> {
-        let answer = files.answer(&self.question::<Q>(None)?, |mut answer, pages| {
+        let answer = files.answer(&self.question_on_files::<Q>()?, |mut answer, pages| {
             for page in pages {
                 answer.append(page);
             }
@@ -205,7 +205,7 @@ pub(crate) fn all_rows(ask: &Ask<Counting>, counted: &Counted) -> Result<Table, 
 }
 
 fn counts(ask: &Ask<Counting>, words: ByCount, [total, unique]: [u64; 2]) -> Table {
-    let summary = json!({ "mode": ask.common.mode, "total": total, "unique": unique });
+    let summary = json!({ "mode": ask.common.word_rules(), "total": total, "unique": unique });
     let rows = Rows::Counts(Counts { words, limit: ask.rows() });
     Table { rows, warnings: ask.option_warnings(), ..Table::of("count", summary) }
 }

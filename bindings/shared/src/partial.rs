@@ -117,7 +117,7 @@ impl Call {
 
     /// The table that `count` or `ngrams` gives for the same texts.
     pub fn on_partial_count(mut self, count: &PartialCount) -> Result<Table, Error> {
-        self.common.mode = count.mode();
+        self.common.mode = Some(count.mode());
         let ask = self.counting(None)?;
         all_rows(&ask, &Counted::of_table(&ask, count.completed().whole_texts).map_err(file_error)?)
     }

@@ -27,7 +27,7 @@ impl<T: Transport> Room<'_, T> {
         let options = &self.call.options;
         let Adding { replace, keep_both, unnamed } = self.call.own()?;
         options.check(&inputs)?;
-        let pattern = options.settings(self.call.common.mode)?.fields;
+        let pattern = options.settings(self.call.common.word_rules())?.fields;
         let mut documents = Vec::new();
         let mut warnings = Vec::new();
         let mut first_refusal = None;

@@ -74,7 +74,7 @@ impl Counted {
     fn new(ask: &Ask<Counting>, entries: Entries) -> Result<Counted, Error> {
         let min = ask.analysed.question.min;
         if !ask.groups_forms() {
-            return Ok(Counted { entries, groups: None, hidden: ask.hidden(ask.common.mode), min });
+            return Ok(Counted { entries, groups: None, hidden: ask.hidden(ask.common.word_rules()), min });
         }
 
         let (groups, hidden) = match &entries {

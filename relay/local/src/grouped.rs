@@ -83,7 +83,7 @@ fn select(
     let named_rows: Vec<Text<Position>> = slots.into_iter().map(row).collect();
 
     let mut selected = [vec![false; texts.len()], vec![false; list.len()]];
-    for TextsOfTerm { texts, rows } in
+    for TextsOfTerm { texts, rows, .. } in
         texts_and_rows_of(selection, &all, Some((list, &named_rows)), warnings)?
     {
         texts.iter().for_each(|text| selected[text.input][text.text] = true);

@@ -5,7 +5,7 @@ use crate::{Error, ErrorKind, Fields, Files, Refused, Text};
 use base::paths::is_end;
 use questions::fields::normalised;
 use questions::row_groups::RowList;
-use questions::selection::{RoomFields, Selection, Term, nothing_selected};
+use questions::selection::{RoomFields, Selection, Term, UsedFields, nothing_selected};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ impl Files {
     /// Makes later calls read only the selected texts, or all for `None`.
     pub fn select(&self, selection: Option<&Selection>) -> Result<(), Error> {
         match selection {
-            Some(selection) => self.choose(selection, true),
+            Some(selection) => self.choose(selection, true).map(drop),
             None => {
                 *self.chosen.lock() = None;
                 Ok(())
@@ -35,12 +35,13 @@ impl Files {
         }
     }
 
-    /// Makes later calls read only the texts that are not selected.
-    pub fn select_others(&self, selection: &Selection) -> Result<(), Error> {
+    /// Makes later calls read only the texts that are not selected, but have the fields that the selection compares. Returns a name for
+    /// them, if it compares any.
+    pub fn select_others(&self, selection: &Selection) -> Result<Option<String>, Error> {
         self.choose(selection, false)
     }
 
-    fn choose(&self, selection: &Selection, wants_matches: bool) -> Result<(), Error> {
+    fn choose(&self, selection: &Selection, wants_matches: bool) -> Result<Option<String>, Error> {
         self.check_second_pass("a selection needs")?;
         *self.chosen.lock() = None;
         let texts = self.list()?;
@@ -48,7 +49,12 @@ impl Files {
 
         let mut warnings = Vec::new();
         let terms = texts_and_rows_of(selection, &texts, None, &mut warnings)?;
-        let matches: BTreeSet<Position> = terms.into_iter().flat_map(|term| term.texts).collect();
+        let mut matches = BTreeSet::new();
+        let mut used = UsedFields::default();
+        for term in terms {
+            matches.extend(term.texts);
+            used.add(term.fields);
+        }
         if matches.is_empty() {
             return Err(not_found(nothing_selected(selection.as_str(), &warnings)));
         }
@@ -56,11 +62,14 @@ impl Files {
             self.warnings.lock().append(&mut warnings);
         }
 
-        let wanted =
-            texts.iter().map(|text| text.value).filter(|at| matches.contains(at) == wants_matches).collect();
+        let wanted = texts.iter().filter(|text| matches.contains(&text.value) == wants_matches);
+        let mut wanted: Vec<_> = wanted.map(|text| (text.value, &text.fields)).collect();
+        let name = if wants_matches { None } else { used.narrow(&mut wanted, None, &mut []) };
+
+        let wanted = wanted.into_iter().map(|(position, _)| position).collect();
         let fields = texts.into_iter().map(|text| text.fields).collect();
         *self.chosen.lock() = Some(Arc::new(Chosen { texts: wanted, refused: self.take_refused(), fields }));
-        Ok(())
+        Ok(name)
     }
 }
 
@@ -74,6 +83,8 @@ pub(crate) struct TextsOfTerm {
     pub texts: Vec<Position>,
     /// By slot. Empty if it names texts.
     pub rows: Vec<bool>,
+    /// The fields that its conditions compare.
+    pub fields: BTreeSet<String>,
 }
 
 /// The rows in groups, and those of them that the selection may name.
@@ -118,14 +129,14 @@ fn texts_of(
         ));
     }
     if !named.is_empty() {
-        return Ok(TextsOfTerm { texts: positions(named), rows: Vec::new() });
+        return Ok(TextsOfTerm { texts: positions(named), rows: Vec::new(), fields: BTreeSet::new() });
     }
 
     let list = rows.map(|(list, _)| list);
     let mut rows = vec![true; list.map_or(0, RowList::len)];
     let mut matching: Vec<_> = all.iter().collect();
     if term.is_all() {
-        return Ok(TextsOfTerm { texts: positions(matching), rows });
+        return Ok(TextsOfTerm { texts: positions(matching), rows, fields: BTreeSet::new() });
     }
 
     let Some(conditions) = &term.conditions else {
@@ -142,7 +153,8 @@ fn texts_of(
         let mut met = all_fields.test(condition, (&own, &|_| true), &mut rows, warnings)?.into_iter();
         matching.retain(|_| met.next() == Some(true));
     }
-    Ok(TextsOfTerm { texts: positions(matching), rows })
+    let fields = conditions.iter().map(|condition| all_fields.field_of(condition).to_owned()).collect();
+    Ok(TextsOfTerm { texts: positions(matching), rows, fields })
 }
 
 pub(crate) fn not_found(message: String) -> Error {
@@ -182,6 +194,17 @@ mod tests {
 
         files.select_others(&"author=Ash".into()).unwrap();
         assert_eq!(files.read().unwrap().iter().map(|text| &text.value).collect::<Vec<_>>(), ["3"]);
+    }
+
+    #[test]
+    fn the_others_have_the_field_of_the_selection() {
+        let named = [("Ash 1901.txt", "1"), ("Birch 1950.txt", "2"), ("notes.txt", "3")];
+        let inputs = named.map(|(name, text)| Input::bytes(name, text)).into();
+        let files =
+            Files::new(inputs, Settings { fields: "author year".parse().ok(), ..Settings::default() });
+
+        assert_eq!(files.select_others(&"year<1920".into()).unwrap().unwrap(), "year 1950");
+        assert_eq!(files.read().unwrap().iter().map(|text| &text.value).collect::<Vec<_>>(), ["2"]);
     }
 
     #[test]

@@ -135,9 +135,10 @@ pub struct Submitted {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Options {
-    /// The word rules.
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub mode: Mode,
+    /// The word rules. By default those of the room.
+    #[cfg_attr(feature = "schema", schema(value_type = Mode, required = false))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mode: Option<Mode>,
     /// How many of the most frequent words the report lists.
     #[cfg_attr(feature = "schema", schema(maximum = 100_000, default = 10))]
     #[serde(default = "top_default")]
@@ -152,12 +153,16 @@ pub struct Options {
     pub sequence: u8,
 }
 
-pub fn top_default() -> u32 {
-    10
+/// The word rules of a room: the body of `PUT word-rules`, and the response of that route.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct WordRules {
+    /// The rules of each count and question that names none.
+    pub mode: Mode,
 }
 
-fn is_default(mode: &Mode) -> bool {
-    *mode == Mode::default()
+pub fn top_default() -> u32 {
+    10
 }
 
 pub fn verify_default() -> u8 {

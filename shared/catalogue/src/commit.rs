@@ -14,6 +14,7 @@ use rows::CopiedRows;
 use rows::labels::Label;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use words::Mode;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Commit {
@@ -124,6 +125,8 @@ pub enum Step {
         digest: Hash,
         stays_out: bool,
     },
+    /// Sets the room's word rules. `None` stands for the standard rules.
+    WordRules(Option<Mode>),
 }
 
 impl Step {
@@ -149,6 +152,7 @@ impl Step {
             | Step::HoldMissingTexts
             | Step::Unsettle { .. }
             | Step::Withdraw { .. }
+            | Step::WordRules(_)
             | Step::Round(_)
             | Step::Follow(_)
             | Step::FileRead(_)
@@ -273,6 +277,7 @@ impl Catalogue {
             }
             Step::Erase(text) => self.erase(text, texts),
             Step::KeepTrashFor { days } => self.settings.trash_days = days,
+            Step::WordRules(rules) => self.own_word_rules = rules,
             Step::Round(round) => self.save_round(round, texts),
             Step::Follow(folder) => self.settings.folder = Some(folder),
             Step::PartRead { text, part, reading } => self.read_part(text, part, reading),

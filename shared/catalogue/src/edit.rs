@@ -10,6 +10,7 @@ use bytes::Bytes;
 use rows::CopiedRows;
 use rows::labels::Label;
 use serde::{Deserialize, Serialize};
+use words::Mode;
 
 /// Which texts a client may change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,6 +56,8 @@ pub struct Upload {
     pub former_rows: Vec<DocumentId>,
     /// It writes a table's groups again without what was deleted from them, so it finds space in a full store.
     pub is_erasure: bool,
+    /// The word rules of the room from whose download it comes, unless they were the standard ones.
+    pub word_rules: Option<Mode>,
 }
 
 impl Upload {
@@ -70,6 +73,7 @@ impl Upload {
             copied_rows: Vec::new(),
             former_rows: Vec::new(),
             is_erasure: false,
+            word_rules: None,
         }
     }
 }
@@ -163,6 +167,8 @@ pub enum Edit {
     },
     /// Answers no to some of the doubts about missing files. It is repeated until its report has none.
     DismissMissing,
+    /// Sets the word rules of each count and question that names none.
+    SetWordRules(Mode),
 }
 
 /// A file of the project has a new path.

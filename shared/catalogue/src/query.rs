@@ -9,6 +9,7 @@ use base::time::Time;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::ops::Bound;
+use words::Mode;
 
 /// Files are small, and a project lists all of them for each comparison.
 const FILES_PER_PAGE: usize = 16 * BATCH_MAX;
@@ -36,6 +37,8 @@ pub enum Query {
     EarlierVersions(DocumentId),
     /// What the project has to ask.
     Doubts,
+    /// The word rules of each count and question that names none.
+    WordRules,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -52,6 +55,7 @@ pub enum Answer {
     Texts(Vec<DocumentId>),
     Labels(Option<Bytes>),
     Doubts(OpenDoubts),
+    WordRules(Mode),
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -114,6 +118,7 @@ impl Catalogue {
                 }
             }
             Query::Doubts => Answer::Doubts(self.open_doubts(texts)),
+            Query::WordRules => Answer::WordRules(self.word_rules()),
             Query::Labels(text) => Answer::Labels(self.labels_of(*text).cloned()),
             Query::EarlierVersions(text) => {
                 let mut versions = self.versions_of(*text);

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use rows::RowEdit;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use words::Mode;
 
 /// The tables are public so that they can be hashed and encoded in slices. Only this crate can change them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -30,6 +31,8 @@ pub struct Catalogue {
     pub withdrawn: Table<Hash, ()>,
     /// The [doubts](crate::doubts) of the project.
     pub unsettled: Table<DocumentId, Unsettled>,
+    /// The word rules that a manager has chosen for the room. `None` stands for the standard rules.
+    pub(crate) own_word_rules: Option<Mode>,
     #[serde(skip)]
     pub(crate) doubt_index: DoubtIndex,
     /// The entries that are tables.
@@ -89,6 +92,16 @@ impl Catalogue {
         &self.settings
     }
 
+    /// The room's word rules as they are stored. Only snapshots and digests need this form.
+    pub fn own_word_rules(&self) -> Option<Mode> {
+        self.own_word_rules
+    }
+
+    /// The word rules of each count and question that names none.
+    pub fn word_rules(&self) -> Mode {
+        self.own_word_rules.unwrap_or_default().current()
+    }
+
     /// Whether nobody has stored or set anything in it.
     pub fn is_unused(&self) -> bool {
         let Settings { trash_days, folder, .. } = &self.settings;
@@ -97,6 +110,7 @@ impl Catalogue {
             && self.unsettled.is_empty()
             && self.rounds.is_empty()
             && folder.is_none()
+            && self.own_word_rules.is_none()
             && *trash_days == TRASH_DAYS_DEFAULT
     }
 

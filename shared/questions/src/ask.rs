@@ -17,7 +17,7 @@ use crate::{
     check_range,
 };
 use serde::{Deserialize, Serialize};
-use words::{Mode, Table};
+use words::{Mode, Table, WordOptions};
 
 const SAMPLE_MAX: usize = 10_000;
 
@@ -33,9 +33,9 @@ pub struct Common {
     /// Only these texts: ids, names, or conditions such as `author=Jane Austen & year<1815`, separated by commas. Except in a count, a job's id stands for its texts
     #[cfg_attr(feature = "describe", arg(long, value_name = "TEXTS"), param(value_type = String, pattern = r"\S"))]
     pub documents: Option<Selection>,
-    /// Word rules. Options follow `words`, separated by commas
-    #[cfg_attr(feature = "describe", arg(long, default_value_t), param(inline))]
-    pub mode: Mode,
+    /// Word rules. Options follow `words`, separated by commas. By default those of the room, or `words` without a cluster
+    #[cfg_attr(feature = "describe", arg(long), param(inline, value_type = Mode, required = false))]
+    pub mode: Option<Mode>,
     /// Hide the stop words of these languages, such as `english,german` or `english-extended`. Counts and totals stay the same
     #[cfg_attr(
         feature = "describe",
@@ -43,7 +43,7 @@ pub struct Common {
         param(example = "english")
     )]
     pub stop_words: String,
-    /// Show negations such as `not` and `never`, although they are stop words
+    /// Show negations such as `not` and `never` as single words too. Phrases always keep them
     #[cfg_attr(feature = "describe", arg(long))]
     pub keep_negations: bool,
     /// Hide these words or phrases, and phrases that begin or end with one. They may have wildcards. Separate them by commas or line ends
@@ -62,6 +62,20 @@ pub struct Common {
     /// The seed of the sample, by default 1. The same seed draws the same hits from the same texts
     #[cfg_attr(feature = "describe", arg(long, value_name = "N"))]
     pub seed: Option<u32>,
+    /// Show these words, although they are stop words. Separate them by commas
+    #[cfg_attr(
+        feature = "describe",
+        arg(long, value_name = "WORDS", required = false),
+        param(example = "war")
+    )]
+    pub keep_words: String,
+}
+
+impl Common {
+    /// The word rules that were asked for, or else the standard ones. A cluster first fills in those of its room.
+    pub fn word_rules(&self) -> Mode {
+        self.mode.unwrap_or_default()
+    }
 }
 
 impl Signature {
@@ -70,7 +84,7 @@ impl Signature {
         match option {
             "documents" => self.input == Input::Selection,
             "mode" => self.input != Input::FinishedCount,
-            "stop_words" | "keep_negations" | "without" => self.hides_words,
+            "stop_words" | "keep_negations" | "keep_words" | "without" => self.hides_words,
             "matches" => self.analysis.contains(&"regex"),
             "sample" | "seed" => self.samples,
             _ => false,
@@ -128,9 +142,13 @@ impl<Q> Ask<Q> {
             hidden.add(mode, list.as_bytes());
         }
 
-        // A negation in the user's own list stays hidden.
+        hidden.show(mode, &self.common.keep_words);
+
+        // The user's own list comes last, so a negation in it hides phrases too.
+        let languages: Vec<&str> = self.common.stop_words.split(',').collect();
+        hidden.keep_negations_in_phrases(mode, &languages);
         if self.common.keep_negations {
-            hidden.show_negations(mode);
+            hidden.show_negations();
         }
         hidden.take_as_stop_words();
         hidden.add_list(mode, &self.common.without);
@@ -139,7 +157,7 @@ impl<Q> Ask<Q> {
 
     /// The warnings that do not depend on the answer.
     pub fn option_warnings(&self) -> Vec<String> {
-        let mut warnings = self.hidden(self.common.mode).warnings();
+        let mut warnings = self.hidden(self.common.word_rules()).warnings();
         warnings.extend(self.analysed.analysis.lemma_list.as_deref().and_then(lemma_list::note));
         warnings
     }
@@ -174,6 +192,7 @@ impl<Q> Ask<Q> {
             limit: self.rows(),
             cursor: self.cursor.clone(),
             view_only: self.view_only,
+            stop_lists: self.stop_lists.clone(),
         }
     }
 }
@@ -181,6 +200,17 @@ impl<Q> Ask<Q> {
 impl<Q: Question> Ask<Q> {
     /// Validates the request, before any text is read or uploaded.
     pub fn check(&self) -> Result<(), Error> {
+        self.check_in(self.common.word_rules())
+    }
+
+    /// The same for a client, which does not know the rules of the room. These may take an emoji for a word.
+    pub fn check_for_room(&self) -> Result<(), Error> {
+        let may_fit_room =
+            || self.common.mode.is_none() && self.check_in(Mode::WordsWith(WordOptions::SOCIAL)).is_ok();
+        self.check().or_else(|error| if may_fit_room() { Ok(()) } else { Err(error) })
+    }
+
+    fn check_in(&self, mode: Mode) -> Result<(), Error> {
         // A program whose list is empty by mistake must not get an answer about all texts.
         if self.common.documents.as_ref().is_some_and(Selection::is_empty) {
             return Err(
@@ -192,7 +222,7 @@ impl<Q: Question> Ask<Q> {
         } else if self.common.seed.is_some() {
             return Err(ErrorKind::Invalid.error("a seed needs a sample", "add the option sample"));
         }
-        self.analysed.check(self.common.mode)
+        self.analysed.check(mode)
     }
 
     /// Computes the answer. The corpus has only the selected texts.
@@ -232,7 +262,8 @@ impl<Q: Question> Ask<Q> {
             answer.searches.iter().filter(|it| !is_listed(it)).filter_map(Matches::summary).map(Block::Note),
         );
 
-        let has_patterns = !self.analysed.question.patterns(&Syntax::plain(self.common.mode)).is_empty();
+        let has_patterns =
+            !self.analysed.question.patterns(&Syntax::plain(self.common.word_rules())).is_empty();
         if has_patterns && answer.searches.is_empty() && self.common.matches == Listed::Auto {
             report.push(Block::Note("other spellings were not looked for; see --matches".to_owned()));
         }

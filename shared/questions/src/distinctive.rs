@@ -20,6 +20,9 @@ use words::{Entry, Mode, SINGLE_THREAD, Table, WordMap};
 
 const TOP_MAX: usize = 1000;
 
+/// A name, and the indexes of its texts. The texts without the field have no name.
+type Group = (Option<String>, Vec<usize>);
+
 /// Find the words that set each text, chapter or group apart from the others
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
@@ -118,6 +121,19 @@ pub(crate) fn table_of_each<C: Corpus>(corpus: &C) -> Result<Vec<(Text, Table)>,
     count_each(corpus, corpus.mode(), |counts, _| keep(counts.into_table(SINGLE_THREAD)))
 }
 
+/// The word list of the rows in each class, with word forms grouped. It is empty if there are no rows.
+fn tables_of_rows<C: Corpus>(corpus: &C, classes: &[u32], number: usize) -> Result<Vec<Table>, C::Error> {
+    if corpus.rows().is_none() {
+        return Ok(Vec::new());
+    }
+
+    let mut tables = count_by_class(corpus, Some(classes), number)?;
+    if let Some(forms) = corpus.syntax().groups {
+        tables.iter_mut().for_each(|table| *table = forms.regroup(table));
+    }
+    Ok(tables)
+}
+
 impl Question for Distinctive {
     type Answer = KeywordList;
     const NAME: &str = "keywords";
@@ -152,43 +168,40 @@ impl Distinctive {
         let mode = corpus.mode();
         let (texts, tables): (Vec<Text>, Vec<Table>) = table_of_each(corpus)?.into_iter().unzip();
         let items = Items { texts, rows: corpus.rows() };
-        let mut groups = match &self.by {
-            Some(field) => Field::read(corpus, field)?.indexes(),
-            None => (0..items.len()).map(|index| (Some(items.name(index)), vec![index])).collect(),
-        };
-        groups.retain(|(_, indexes)| !indexes.is_empty());
-        if groups.len() < 2 {
-            let hint = "select several texts or groups, or divide a text with the option parts";
-            return Err(ErrorKind::Invalid.error("there is nothing to compare with", hint).into());
-        }
+        let groups = self.groups(corpus, &items)?;
 
         let classes = items.classes(groups.iter().map(|(_, indexes)| indexes));
-        let mut of_rows = Vec::new();
-        if corpus.rows().is_some() {
-            of_rows = count_by_class(corpus, Some(&classes), groups.len())?;
-            if let Some(forms) = corpus.syntax().groups {
-                of_rows.iter_mut().for_each(|table| *table = forms.regroup(table));
-            }
-        }
+        let of_rows = tables_of_rows(corpus, &classes, groups.len())?;
+
+        // Like is compared with like: the texts without the field are no reference for two values or more.
+        let apart = groups.iter().position(|(value, _)| value.is_none()).filter(|_| groups.len() > 2);
+        let alike = (0..groups.len()).filter(|group| Some(*group) != apart);
+        let tables_of = |group: usize| {
+            let texts = ranges::texts_among(&items, &groups[group].1, &tables);
+            texts.into_iter().map(|(_, table)| table).chain(of_rows.get(group))
+        };
 
         let mut all = WordMap::default();
         let mut total = 0;
-        let mut held = 0;
-        for table in tables.iter().chain(&of_rows) {
+        let mut held = tables.iter().chain(&of_rows).map(|table| table.as_bytes().len()).sum();
+        for table in alike.clone().flat_map(tables_of) {
             corpus.budget().checkpoint()?;
             all.add_table(table);
             total += table.totals().total;
-            held += table.as_bytes().len();
         }
 
         let mut found = Vec::new();
-        let mut of_rows = of_rows.into_iter();
-        for (class, (_, indexes)) in (0..).zip(&groups) {
+        for group in alike.chain(apart) {
+            let indexes = &groups[group].1;
             let texts = ranges::texts_among(&items, indexes, &tables);
-            let own: Vec<Table> =
-                texts.iter().map(|(_, table)| (*table).clone()).chain(of_rows.next()).collect();
-            let best =
-                self.keywords_of(&Table::merge(mode, &own), &all, total, &options.hidden, corpus.budget())?;
+            let own = Table::merge(mode, &tables_of(group).cloned().collect::<Vec<_>>());
+            if Some(group) == apart {
+                all.add_table(&own);
+                total += own.totals().total;
+            }
+
+            let class = group as u32;
+            let best = self.keywords_of(&own, &all, total, &options.hidden, corpus.budget())?;
             held += best.len() * ROW_BYTES;
             check_memory(corpus, held)?;
 
@@ -199,6 +212,7 @@ impl Distinctive {
                 range,
             }));
         }
+        found.sort_by_key(|ranged| ranged.class);
         ranges::add_rows(corpus, &classes, &mut found)?;
 
         let view = |Ranged { class, keyword: Keyword { word, comparison }, range }| {
@@ -224,6 +238,20 @@ impl Distinctive {
             corpus.warn(warning);
         }
         Ok(KeywordList { mode, by: self.by.clone(), keywords })
+    }
+
+    /// The name and the indexes of each text or group. There are two at least.
+    fn groups<C: Corpus>(&self, corpus: &C, items: &Items<'_>) -> Result<Vec<Group>, C::Error> {
+        let mut groups = match &self.by {
+            Some(field) => Field::read(corpus, field)?.indexes(),
+            None => (0..items.len()).map(|index| (Some(items.name(index)), vec![index])).collect(),
+        };
+        groups.retain(|(_, indexes)| !indexes.is_empty());
+        if groups.len() < 2 {
+            let hint = "select several texts or groups, or divide a text with the option parts";
+            return Err(ErrorKind::Invalid.error("there is nothing to compare with", hint).into());
+        }
+        Ok(groups)
     }
 
     /// The keywords of one group. `all` and `total` are of all groups, this one included.
@@ -285,5 +313,28 @@ impl Answer for KeywordList {
             row
         });
         Sheet { name: "keywords", rows: rows.collect(), head }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Analysis;
+    use crate::testing::ask;
+
+    #[test]
+    fn texts_without_the_field_are_a_reference_only_for_a_single_value() {
+        let low = format!("low\t{}", "app crash ".repeat(20));
+        let high = format!("high\t{}", "app fine ".repeat(20));
+        let novel = "emma ".repeat(400);
+        let keywords = |texts: &[&str], value: Option<&str>| {
+            let question = Distinctive { by: Some("key".into()), ..Distinctive::default() };
+            let all = ask(question, Analysis::default(), texts).unwrap().answer.keywords;
+            all.into_iter().filter(|it| it.name.as_deref() == value).map(|it| it.word).collect::<Vec<_>>()
+        };
+
+        assert_eq!(keywords(&[&low, &novel, &high], Some("low")), ["crash"]);
+        assert_eq!(keywords(&[&low, &novel, &high], None), ["emma"]);
+        assert_eq!(keywords(&[&low, &novel], Some("low")), ["app", "crash"]);
     }
 }

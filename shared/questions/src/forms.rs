@@ -171,7 +171,7 @@ impl Groups {
         let mut names = Vec::new();
         for (form, _) in self.grouping.iter().filter(|members| members.len() > 1).flatten() {
             pace.step()?;
-            if !form.contains(&b' ') && hidden.hides(form) {
+            if !form.contains(&b' ') && hidden.hides(form) && !hidden.is_negation(form) {
                 names.push(self.name(form));
             }
         }

@@ -6,10 +6,44 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use words::{Mode, NgramLength, WordOptions, as_counted, for_each_token, lacks_dictionaries};
 
-/// The stop words that reverse a statement, in the languages that have a list. English ones with `n't` are recognised by that.
-const NEGATIONS: &str = "no not nor never nothing none cannot nicht nichts kein keine keinen keinem keiner keines nie ne pas jamais rien \
-    aucun nada nunca ni non niente mai não nem niet geen niets nooit ikke ikkje ingen inte ej aldrig ei nem sem değil yok не нет ни ничего \
-    никогда ні nie nē níl nije nikad нема δεν μη μην όχι لا لم لن ليس नहीं ない なく ず 不 没 没有 안 못";
+/// The stop words that reverse a statement, by language: `no` does so in Spanish, but means "in the" in Portuguese. English ones with
+/// `n't` are recognised by that.
+const NEGATIONS: [(&str, &str); 34] = [
+    ("afrikaans", "nie geen niks nooit"),
+    ("arabic", "لا لم لن ليس ليست"),
+    ("chinese", "不 没 没有 沒 沒有 不是 无 無"),
+    ("croatian", "ne ni nije nisam nisi nismo niste nisu neće neću nikad bez"),
+    ("czech", "ne není nejsou nic nikdy bez"),
+    ("danish", "ikke ingen intet aldrig uden"),
+    ("dutch", "niet geen niets nooit zonder"),
+    ("english", "no not nor neither never nothing none cannot without"),
+    ("estonian", "ei pole ära"),
+    ("finnish", "ei en et emme ette eivät"),
+    ("french", "ne pas non ni jamais rien aucun sans"),
+    ("galician", "non nin sen"),
+    ("german", "nicht nichts kein keine keinen keinem keiner keines nie ohne"),
+    ("greek", "δεν μη μην όχι χωρίς"),
+    ("hindi", "नहीं न ना"),
+    ("hungarian", "nem ne sem nincs semmi nélkül"),
+    ("irish", "ní níl níor nach gan"),
+    ("italian", "non né niente mai senza"),
+    ("japanese", "ない なく ず ません"),
+    ("korean", "안 못"),
+    ("latin", "non ne nec neque"),
+    ("latvian", "ne nē nav bez"),
+    ("norwegian", "ikke ikkje ingen aldri uten"),
+    ("polish", "nie ani nic nigdy bez"),
+    ("portuguese", "não nem nada nunca sem"),
+    ("romanian", "nu nici nimic fără"),
+    ("russian", "не нет ни ничего никогда нельзя без"),
+    ("slovak", "nie ani nič nikdy bez"),
+    ("slovenian", "ne ni nisem niso nič nikoli brez"),
+    ("spanish", "no ni nada nunca ninguna sin"),
+    ("swedish", "inte ej icke ingen inget aldrig utan"),
+    ("thai", "ไม่"),
+    ("turkish", "değil yok hiç"),
+    ("ukrainian", "не ні нема немає ніколи без"),
+];
 
 /// Lists such as `english-extended` add these function words to those of their language. They would otherwise lead the word list of any novel.
 pub const EXTENDED_STOP_WORDS: [(&str, &str); 4] = [
@@ -44,6 +78,8 @@ pub const EXTENDED_STOP_WORDS: [(&str, &str); 4] = [
 pub struct Hidden {
     /// Words, and phrases with single spaces.
     entries: BTreeSet<Vec<u8>>,
+    /// The stop words that hide no phrase.
+    negations: BTreeSet<Vec<u8>>,
     /// The phrases as they were written.
     phrases: Vec<String>,
     /// See [`Hidden::split_entries`].
@@ -148,20 +184,52 @@ impl Hidden {
         warnings
     }
 
-    /// Shows the negations among the words that were added so far. They are often what sets complaints apart.
-    pub fn show_negations(&mut self, mode: Mode) {
+    /// Shows the words of this text, if they were added so far.
+    pub(crate) fn show(&mut self, mode: Mode, words: &str) {
+        let mut shown = Hidden::default();
+        shown.add(mode, words.replace(',', " ").as_bytes());
+        self.entries.retain(|word| !shown.entries.contains(word));
+    }
+
+    /// Lets the negations among the words that were added so far hide no phrase. Otherwise a list of complaints would lack
+    /// "not working", and show "working properly". `lists` has names such as `english-extended`.
+    pub(crate) fn keep_negations_in_phrases(&mut self, mode: Mode, lists: &[&str]) {
+        let is_listed = |language: &str| {
+            lists
+                .iter()
+                .filter_map(|list| list.trim().split('-').next())
+                .any(|name| name.eq_ignore_ascii_case(language))
+        };
+        let words = NEGATIONS
+            .iter()
+            .filter(|(language, _)| is_listed(language))
+            .flat_map(|(_, words)| words.split(' '));
+
         let mut negations = Hidden::default();
         // A browser that has not loaded the dictionaries has no stop words that need them.
-        for word in NEGATIONS.split(' ').filter(|word| !lacks_dictionaries(word.as_bytes())) {
+        for word in words.filter(|word| !lacks_dictionaries(word.as_bytes())) {
             negations.insert(mode, &as_counted(mode, word));
         }
-        self.entries
-            .retain(|word| !negations.entries.contains(word) && !word.to_ascii_lowercase().ends_with(b"n't"));
+
+        let is_negation =
+            |word: &Vec<u8>| negations.entries.contains(word) || word.to_ascii_lowercase().ends_with(b"n't");
+        self.negations = self.entries.iter().filter(|word| is_negation(word)).cloned().collect();
+        self.entries.retain(|word| !is_negation(word));
+    }
+
+    /// Shows those negations as single words too. They are often what sets complaints apart.
+    pub(crate) fn show_negations(&mut self) {
+        self.negations.clear();
+    }
+
+    /// Whether it is a word that is hidden only where it stands alone.
+    pub(crate) fn is_negation(&self, entry: &[u8]) -> bool {
+        !self.negations.is_empty() && self.negations.contains(&*with_one_apostrophe(entry))
     }
 
     /// Whether nothing is hidden.
     pub fn is_empty(&self) -> bool {
-        self.entries.is_empty() && self.patterns.is_empty()
+        self.entries.is_empty() && self.patterns.is_empty() && self.negations.is_empty()
     }
 
     /// Whether any entry has wildcards. Each of those is tried on each word.
@@ -169,12 +237,16 @@ impl Hidden {
         !self.patterns.is_empty()
     }
 
-    /// A phrase is hidden if it begins or ends with a hidden word or phrase.
+    /// A phrase is hidden if it begins or ends with a hidden word or phrase, other than a negation of a stop list.
     pub fn hides(&self, entry: &[u8]) -> bool {
         if self.is_empty() {
             return false;
         }
         if !self.compound_words.is_empty() && self.compound_words.contains(&*with_one_apostrophe(entry)) {
+            return true;
+        }
+
+        if self.is_negation(entry) {
             return true;
         }
 
@@ -224,6 +296,7 @@ fn with_one_apostrophe(word: &[u8]) -> Cow<'_, [u8]> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{Analysis, Ask, Common};
 
     #[test]
     fn words_are_hidden_in_any_form_and_phrases_by_their_ends() {
@@ -294,15 +367,39 @@ mod tests {
         }
     }
 
+    /// The entries that a request leaves visible. All its lists have the same words.
+    fn shown(common: Common, entries: &str) -> String {
+        let lists = |_: &str| Ok("the\nis\nnot\nno\ndon't\nwar");
+        let hidden = Ask::new((), common, Analysis::default(), lists).unwrap().hidden(Mode::Words);
+        entries.split(',').filter(|entry| !hidden.hides(entry.as_bytes())).collect::<Vec<_>>().join(",")
+    }
+
+    fn stop_words(lists: &str) -> Common {
+        Common { stop_words: lists.to_owned(), ..Common::default() }
+    }
+
     #[test]
-    fn negations_can_stay_visible() {
-        let mut hidden = Hidden::default();
-        hidden.add(Mode::Words, "the not don’t nicht".as_bytes());
-        hidden.show_negations(Mode::Words);
+    fn phrases_keep_their_negations_unless_the_user_lists_them() {
+        let entries = "not,don’t,the,not working,don’t like,is not,not the,the app";
+        let english = || stop_words("English-extended");
+        assert_eq!(shown(english(), entries), "not working,don’t like");
         assert_eq!(
-            ["the", "not", "don't", "nicht"].map(|it| hidden.hides(it.as_bytes())),
-            [true, false, false, false]
+            shown(Common { keep_negations: true, ..english() }, entries),
+            "not,don’t,not working,don’t like"
         );
+        assert_eq!(shown(Common { without: "not".to_owned(), ..english() }, entries), "don’t like");
+    }
+
+    #[test]
+    fn a_word_is_a_negation_only_in_its_own_languages() {
+        assert_eq!(shown(stop_words("spanish"), "no funciona"), "no funciona");
+        assert_eq!(shown(stop_words("portuguese"), "no brasil"), "");
+    }
+
+    #[test]
+    fn kept_words_are_shown_alone_and_in_phrases() {
+        let common = Common { keep_words: "War,no".to_owned(), ..stop_words("english,german") };
+        assert_eq!(shown(common, "war,long war,the war,no,not"), "war,long war,no");
     }
 
     #[test]

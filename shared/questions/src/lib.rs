@@ -26,6 +26,7 @@ mod budget;
 pub mod changes;
 pub mod collocates;
 pub mod concordance;
+pub mod content_words;
 mod corpus;
 pub mod dispersion;
 pub mod distinctive;
@@ -234,6 +235,8 @@ pub struct Options {
     pub cursor: Option<String>,
     /// Leave out the positions of hits.
     pub view_only: bool,
+    /// The lists that [`Common::stop_words`] names, each with one word per line.
+    pub stop_lists: Vec<&'static str>,
 }
 
 /// Defaults and bounds of [`Options::limit`].

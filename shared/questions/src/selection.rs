@@ -4,11 +4,13 @@
 
 mod comparison;
 mod condition;
+mod others;
 pub(crate) mod quoted;
 pub(crate) mod room;
 mod span;
 
 pub use condition::{Condition, has_condition};
+pub use others::UsedFields;
 pub use quoted::{Quoted, equality, quoted_equality, split};
 pub use room::RoomFields;
 

@@ -65,7 +65,7 @@ pub fn answer<Q: Question>(
     let mut ask = Ask::new(question, common, analysis, |word| Ok(word.to_owned().leak()))?;
     ask.limit = Some(10_000);
     ask.check()?;
-    ask.answer(&Strings(ask.common.mode, texts))
+    ask.answer(&Strings(ask.common.word_rules(), texts))
 }
 
 /// The same cases in every run.

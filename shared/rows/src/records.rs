@@ -18,6 +18,8 @@ pub struct DownloadedTable {
     pub label: Label,
     /// The fields that all its rows have.
     pub fields: Values,
+    /// The name of the room's word rules, unless they were the standard ones.
+    pub word_rules: Option<String>,
 }
 
 /// The rows of a table share this much of its id.

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use tables::{Cell, Sheet};
 use texts::room_archive::{self, Contents, Entry, TableEntry, TableWriter};
 use texts::{HandIn, Labels};
+use words::Mode;
 
 /// The index, the fields and the list of missing texts are files, too.
 const FILES_MAX: usize = limits::ARCHIVE_ENTRIES_MAX - 3;
@@ -73,6 +74,14 @@ async fn labels<C: Cluster>(cluster: &C, text: DocumentId) -> ServiceResult<Opti
         return Err(unexpected_reply());
     };
     Ok(encoded.and_then(|encoded| Labels::decode(&encoded)).map(|labels| labels.lines()))
+}
+
+/// `None` stands for the standard rules.
+async fn own_word_rules<C: Cluster>(cluster: &C) -> ServiceResult<Option<Mode>> {
+    let Answer::WordRules(rules) = ask(cluster, Query::WordRules).await? else {
+        return Err(unexpected_reply());
+    };
+    Ok((rules != Mode::default()).then_some(rules))
 }
 
 /// For each slot, whether that row of a permanent table counts. An archive cannot say which rows are copies, so it has one of each.
@@ -164,6 +173,9 @@ impl Archive {
         let (mut index, items): (Vec<_>, Vec<_>) =
             all.into_iter().map(|(_, entry, item)| (entry, item)).unzip();
         room_archive::name_files(&mut index);
+        if let Some(rules) = own_word_rules(cluster).await? {
+            index.iter_mut().for_each(|entry| entry.word_rules = Some(rules.to_string()));
+        }
         Ok(Archive { index, items, tables, counted })
     }
 

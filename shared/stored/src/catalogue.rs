@@ -95,7 +95,7 @@ impl Catalogue {
         Ok(self.selected(choose_within(self, which, Stored::Once, checkpoint)?, mode))
     }
 
-    pub fn selected(&self, Chosen { texts, rows, unreadable, warnings }: Chosen, mode: Mode) -> Selected {
+    pub fn selected(&self, Chosen { texts, rows, unreadable, warnings, .. }: Chosen, mode: Mode) -> Selected {
         Selected {
             documents: texts,
             fields: self.fields.clone(),

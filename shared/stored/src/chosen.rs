@@ -11,7 +11,7 @@ use node::state_machine::{Document, TextFields};
 use questions::fields::normalised;
 use questions::report::counted;
 use questions::row_groups::{Slot, Standing};
-use questions::selection::{Condition, RoomFields, Selection, nothing_selected};
+use questions::selection::{Condition, RoomFields, Selection, UsedFields, nothing_selected};
 use rows::labels::Label;
 use search::collation::name_key;
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,6 +50,8 @@ pub struct Chosen {
     pub unreadable: Vec<Document>,
     /// What was guessed or left out, such as values that cannot be compared, copies and earlier versions.
     pub warnings: Vec<String>,
+    /// The fields that the selection compares, which decide what "the others" are.
+    pub used_fields: UsedFields,
 }
 
 impl Chosen {
@@ -108,7 +110,7 @@ pub fn choose_within(
     let which = which.trim();
     if which.is_empty() && stored == Stored::AsChosen {
         let unreadable = tables.unreadable.clone();
-        return Ok(Chosen { texts: all.to_vec(), rows: all_rows(tables), unreadable, warnings: Vec::new() });
+        return Ok(Chosen { texts: all.to_vec(), rows: all_rows(tables), unreadable, ..Chosen::default() });
     }
 
     let mut texts: Vec<&Document> = all.iter().collect();
@@ -140,7 +142,7 @@ pub fn choose_within(
     }
     let unreadable =
         tables.unreadable.iter().filter(|table| choice.unreadable.contains(&table.id)).cloned().collect();
-    Ok(Chosen { texts, rows: choice.rows, unreadable, warnings })
+    Ok(Chosen { texts, rows: choice.rows, unreadable, warnings, used_fields: choice.used_fields })
 }
 
 impl Catalogue {
@@ -190,7 +192,10 @@ impl Catalogue {
         let mut texts: Vec<Document> = among(&self.texts, &all.texts);
         texts.sort_by_cached_key(|text| (name_key(&text.name), text.id));
         let unreadable = among(&self.tables.unreadable, &all.unreadable);
-        Ok((Chosen { texts, rows: all.rows, unreadable, warnings: all.warnings }, all.tables))
+        Ok((
+            Chosen { texts, rows: all.rows, unreadable, warnings: all.warnings, ..Chosen::default() },
+            all.tables,
+        ))
     }
 
     /// Fails if the texts, rows or tables that have this name come from several sources. Copies and earlier versions are no such sources.
@@ -320,6 +325,7 @@ struct Choice {
     unreadable: BTreeSet<DocumentId>,
     /// What the conditions have guessed, or could not compare.
     warnings: Vec<String>,
+    used_fields: UsedFields,
 }
 
 /// The rows that a selection may name, as texts.
@@ -387,8 +393,7 @@ impl Choice {
                 if purpose == Purpose::Change {
                     tables.unreadable.iter().try_for_each(|table| tables.check_readable(table.id))?;
                 }
-                named =
-                    matching(catalogue, (conditions, purpose), &mut rows, &mut choice.warnings, checkpoint)?;
+                named = matching(catalogue, (conditions, purpose), &mut rows, &mut choice, checkpoint)?;
                 if stored == Stored::Once {
                     keep_permanent(&mut named, &mut rows, tables);
                 }
@@ -440,7 +445,7 @@ fn matching<'a>(
     catalogue: &'a Catalogue,
     (conditions, purpose): (Vec<Condition>, Purpose),
     rows: &mut [bool],
-    warnings: &mut Vec<String>,
+    choice: &mut Choice,
     checkpoint: Checkpoint<'_>,
 ) -> ServiceResult<Vec<&'a Document>> {
     let nothing = TextFields::new();
@@ -456,6 +461,8 @@ fn matching<'a>(
         catalogue.fields.values().chain(&labels).chain(labels_of_texts.values()).collect();
     let all = RoomFields { texts: &of_texts, rows: Some(&catalogue.tables.rows) };
     let mut matching: Vec<&Document> = catalogue.texts.iter().collect();
+    let used = conditions.iter().map(|condition| all.field_of(condition));
+    choice.used_fields.add(used.filter(|name| *name != TABLE_CONDITION).map(str::to_owned).collect());
     for mut condition in conditions {
         checkpoint()?;
         if purpose == Purpose::Change {
@@ -486,7 +493,7 @@ fn matching<'a>(
                 .get(at)
                 .is_some_and(|text| !catalogue.identities.is_earlier(text.id) && text.word_list().is_none())
         };
-        let met = all.test(&condition, (&own, &counts), tested, warnings);
+        let met = all.test(&condition, (&own, &counts), tested, &mut choice.warnings);
         let mut met = met.map_err(|error| CorpusError::from(error).0)?.into_iter();
         matching.retain(|_| met.next() == Some(true));
         for (table, _) in met.enumerate().filter(|(_, is_met)| !is_met) {

@@ -5,10 +5,10 @@ use crate::{Catalogue, Selected, ServiceResult, request_error, result_of};
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use node::api::{ErrorCode, RequestError};
-use node::state_machine::{Document, Job, JobKind};
+use node::state_machine::{Document, Job, JobKind, TextFields};
 use questions::Readings;
 use questions::row_groups::Item;
-use questions::selection::has_condition;
+use questions::selection::{UsedFields, has_condition};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use words::Mode;
@@ -21,6 +21,7 @@ pub struct Side {
     pub counted: Counted,
     /// What its selection has guessed or left out.
     pub warnings: Vec<String>,
+    used_fields: UsedFields,
 }
 
 impl Side {
@@ -82,7 +83,7 @@ pub fn is_count_of(job: &Job, texts: &[Document], rules: (Mode, JobKind)) -> boo
     texts.iter().all(|text| counted.contains(&text.id) && job.has_read(text))
 }
 
-/// What `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts.
+/// What `a` and `b` name: texts, or a job by its id. Without a name, `b` is the other texts that have the fields by which `a` is selected.
 pub fn sides(
     catalogue: &Catalogue,
     jobs: &[Job],
@@ -126,12 +127,28 @@ fn others(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, a: &Side) -> Servic
     let mut others = choose_within(catalogue, "", Stored::Once, checkpoint)?;
     others.texts.retain(|document| !named.contains(&document.id));
     others.rows.iter_mut().zip(rows).for_each(|(is_other, is_named)| *is_other &= !is_named);
+
+    let bare = TextFields::new();
+    let fields_of = |text: &Document| catalogue.fields.get(&text.id).unwrap_or(&bare);
+    let mut texts = Vec::new();
+    for text in others.texts {
+        let fields = fields_of(&text);
+        texts.push((text, fields));
+    }
+    let by_fields = a.used_fields.narrow(&mut texts, Some(&catalogue.tables.rows), &mut others.rows);
+    others.texts = texts.into_iter().map(|(text, _)| text).collect();
+
     let name = match size(catalogue, &others) {
         0 => return Err(refusal("there are no other texts", "add one to compare with")),
         1 => first_name(catalogue, &others).unwrap_or_default(),
-        several => format!("{several} other texts"),
+        several => by_fields.unwrap_or_else(|| format!("{several} other texts")),
     };
-    Ok(Side { name, counted: counted(catalogue, others)?, warnings: Vec::new() })
+    Ok(Side {
+        name,
+        counted: counted(catalogue, others)?,
+        warnings: Vec::new(),
+        used_fields: UsedFields::default(),
+    })
 }
 
 fn rows_of_job(catalogue: &Catalogue, job: &Job) -> Vec<bool> {
@@ -203,7 +220,12 @@ fn side(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, jobs: &[Job], named: 
             first.as_ref().map_or("a text that was deleted", |text| &text.name),
             job.documents.len(),
         );
-        return Ok(Side { name, counted: Counted::Job(Arc::new(job.clone())), warnings: Vec::new() });
+        return Ok(Side {
+            name,
+            counted: Counted::Job(Arc::new(job.clone())),
+            warnings: Vec::new(),
+            used_fields: UsedFields::default(),
+        });
     }
     let texts = choose_within(catalogue, named, Stored::Once, checkpoint)?;
     let first = first_name(catalogue, &texts).ok_or_else(|| refusal("there are no texts", "add some"))?;
@@ -212,7 +234,12 @@ fn side(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, jobs: &[Job], named: 
     } else {
         and_more(&first, size(catalogue, &texts))
     };
-    Ok(Side { name, warnings: texts.warnings.clone(), counted: counted(catalogue, texts)? })
+    Ok(Side {
+        name,
+        warnings: texts.warnings.clone(),
+        used_fields: texts.used_fields.clone(),
+        counted: counted(catalogue, texts)?,
+    })
 }
 
 /// `novel.txt and 2 more`.
@@ -222,4 +249,27 @@ fn and_more(first: &str, count: usize) -> String {
 
 pub fn refusal(message: impl Into<String>, hint: &str) -> RequestError {
     request_error(ErrorCode::BadRequest, message, hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::samples::{document, room_of};
+
+    #[test]
+    fn reviews_are_compared_with_reviews_and_a_named_text_with_all() {
+        let texts =
+            [(1, "bad"), (3, "fine"), (5, "great"), (7, "emma")].map(|(id, name)| document(id, name, name));
+        let rating = |value: &str| TextFields::from([("rating".to_owned(), value.to_owned())]);
+        let fields = texts.iter().map(|text| text.id).zip(["1", "4", "5"].map(rating)).collect();
+        let room = room_of(&texts, &fields);
+
+        let others = |a: &str| {
+            let [_, b] = sides(&room, &[], a, "", &|| Ok(())).unwrap();
+            let names: Vec<&str> = b.texts().iter().map(|text| text.name.as_str()).collect();
+            format!("{}: {}", b.name, names.join(" "))
+        };
+        assert_eq!(others("rating<3"), "rating 4 or 5: fine great");
+        assert_eq!(others("bad"), "3 other texts: emma fine great");
+    }
 }

@@ -30,6 +30,7 @@ pub struct Downloaded {
     pub table: Option<Label>,
     pub word_list: Option<String>,
     pub may_be_copy: bool,
+    pub word_rules: Option<words::Mode>,
 }
 
 impl Extracted {
@@ -74,7 +75,14 @@ impl Downloaded {
             key: round_key.map(RoundKey),
             pupil: Pupil { browser, name: pupil },
         });
-        Downloaded { hand_in, table: text.table, word_list: text.word_list, may_be_copy: text.may_be_copy }
+        let word_rules = text.word_rules.and_then(|name| name.parse().ok());
+        Downloaded {
+            hand_in,
+            table: text.table,
+            word_list: text.word_list,
+            may_be_copy: text.may_be_copy,
+            word_rules,
+        }
     }
 }
 

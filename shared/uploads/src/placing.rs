@@ -55,6 +55,7 @@ impl Placing {
         if let Some(known) = read.and_then(|read| read.downloaded.as_deref()) {
             upload.table = known.table.clone().map(Box::new);
             upload.word_list.clone_from(&known.word_list);
+            upload.word_rules = known.word_rules;
             self.restore(&mut upload.placement, part, known);
         }
         upload

@@ -299,7 +299,6 @@ impl utoipa::PartialSchema for Mode {
             .schema_type(Type::String)
             .description(Some("The rules for splitting a text into words. `words` may have options."))
             .pattern(Some(PATTERN))
-            .default(Some(Mode::default().as_str().into()))
             .examples(["words", "unicode", "words,no-accents,no-numbers"])
             .into()
     }

@@ -92,7 +92,7 @@ impl Importer {
         self.node.send(Request::ListDocuments).await?;
 
         let arrived = self.arrived.clone();
-        let download = downloaded.as_ref().map(|table| FromDownload { original: table.id, arrived });
+        let download = downloaded.as_ref().map(|table| FromDownload::new(table, arrived));
         let new = NewTable {
             name,
             label,

@@ -31,6 +31,8 @@ pub struct Room {
     pub node: NodeLink,
     /// The node has the whole room, but this is only what the page's link sees of it.
     pub catalogue: Arc<Catalogue>,
+    /// The rules of each question that names none.
+    pub word_rules: words::Mode,
     permission: Permission,
     sight: Sight,
     columns: Rc<ColumnCache>,
@@ -57,6 +59,7 @@ impl Room {
             permission,
             sight: Sight::of(permission, None),
             columns,
+            word_rules: words::Mode::default(),
             has_leader: false,
             table: None,
             own_count: None,
@@ -70,6 +73,7 @@ impl Room {
         let [Reply::Cluster(view), Reply::TextsVersion(version)] = &replies[..] else {
             return Err(unexpected());
         };
+        self.word_rules = view.word_rules;
         self.has_leader =
             view.leader.is_some() && view.trouble_code != Some(node::api::TroubleCode::NotConnected);
         // The members that have a table's columns may have returned.

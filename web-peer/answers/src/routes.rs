@@ -12,6 +12,7 @@ use js_sys::{Array, Uint8Array};
 use local::texts::Labels;
 use node::api::{ErrorCode, Reply, Request};
 use node::state_machine::{Job, JobKind};
+use questions::content_words::ContentWords;
 use questions::keywords::{Compare, Reference};
 use questions::matches::Listed;
 use questions::selection::Selection;
@@ -44,7 +45,8 @@ pub async fn answer(room: &mut Room, path: &str) -> Outcome {
         ["compare"] => compare(room, query).await,
         ["download"] => download(room).await,
         _ => {
-            let Search { found, .. } = questions::register(Search { name: route, found: None });
+            let Search { found, .. } =
+                questions::register(Search { name: route, found: None }).add::<ContentWords>();
             ask(room, found.ok_or(Failure::UnknownRoute)?, query).await
         }
     }
@@ -66,7 +68,8 @@ async fn shared_options(
     query: &str,
     takes_analysis: bool,
 ) -> Result<(Common, Analysis), Failure> {
-    let common: Common = parse(query)?;
+    let mut common: Common = parse(query)?;
+    common.mode.get_or_insert(room.word_rules);
     let mut analysis: Analysis = if takes_analysis { parse(query)? } else { Analysis::default() };
 
     let typed: Vec<(String, String)> = parse(query)?;
@@ -125,10 +128,10 @@ impl Registry for Search<'_> {
 
 async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
     let options = shared_options(room, query, question.takes_analysis).await?;
-    let Common { documents, mode, matches, .. } = &options.0;
+    let Common { documents, matches, .. } = &options.0;
     let which = documents.as_ref().map_or("", Selection::as_str);
     let jobs = room.jobs().await?;
-    let mut texts = room.catalogue.select(which, named(&jobs, which), *mode, &|| Ok(()))?;
+    let mut texts = room.catalogue.select(which, named(&jobs, which), options.0.word_rules(), &|| Ok(()))?;
     let Presentation { labels, tables, .. } = parse(query)?;
     let fingerprint = if labels { Some(texts.label()) } else { None };
     if tables {
@@ -192,12 +195,12 @@ async fn compare(room: &mut Room, query: &str) -> Outcome {
     let Sides { a, b, top, reference_list } = parse(query)?;
     let mut ask = request::<Compare>(query, shared_options(room, query, true).await?)?;
     ask.limit = Some(top);
-    ask.analysed.analysis.check(ask.common.mode)?;
+    ask.analysed.analysis.check(ask.common.word_rules())?;
 
     let jobs = room.jobs().await?;
     let b = if reference_list.is_some() { &a } else { &b };
     let both = sides(&room.catalogue, &jobs, &a, b, &|| Ok(()))?;
-    let rules = common_rules(&both, ask.common.mode)?;
+    let rules = common_rules(&both, ask.common.word_rules())?;
     let mut warnings = stored::sides::warnings_of(&both);
     warnings.extend(room.warning());
     let [a, b] = both;
@@ -263,7 +266,7 @@ async fn words_of_job(room: &mut Room, job: &str, query: &str) -> Outcome {
     let job = named(&jobs, job).ok_or_else(unknown)?;
 
     let mode = job.options.mode;
-    ask.common.mode = mode;
+    ask.common.mode = Some(mode);
     let prefix = prefix_as_counted(mode, &prefix);
     let selection = word_list::Selection {
         prefix,

@@ -123,10 +123,17 @@ impl Access {
     /// Whether its questions may start the counts that they need. In a kept room, a link to a result has to outlast the next text.
     pub async fn may_count(&self, mode: Mode) -> bool {
         let is_allowed = self.may_read()
-            || matches!(mode, Mode::Words | Mode::Unicode)
+            || (matches!(mode, Mode::Words | Mode::Unicode) || self.is_opened_by_room(mode).await)
                 && (self.is_kept_room || self.has_private_round().await);
         self.permission >= Permission::Contribute
             || is_allowed && self.node.limit_implicit_counts().await.is_ok()
+    }
+
+    /// Whether a view-only link may use these rules because a manager has chosen them for the room. Rules that can take a whole clause for
+    /// a word stay closed.
+    pub async fn is_opened_by_room(&self, mode: Mode) -> bool {
+        let has_options = mode.is_words() && mode != Mode::Words;
+        !self.may_read() && has_options && self.node.word_rules(None).await.is_ok_and(|rules| rules == mode)
     }
 
     /// A manager's count then includes hand-ins, so it is of no use to a viewer.

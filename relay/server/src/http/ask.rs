@@ -14,6 +14,7 @@ use base::limits;
 use futures_util::FutureExt as _;
 use node::api::ErrorCode;
 use node::wire::invitation::Permission;
+use questions::content_words::ContentWords;
 use questions::forms::Form;
 use questions::matches::Matches;
 use questions::selection::Selection;
@@ -22,6 +23,7 @@ use serde::Deserialize;
 use utoipa::openapi::path::{HttpMethod, OperationBuilder, Parameter, Paths};
 use utoipa::openapi::{ArrayBuilder, Content, ObjectBuilder, Ref, RefOr, ResponseBuilder, Schema, Type};
 use utoipa::{IntoParams, PartialSchema as _, ToSchema};
+use words::Mode;
 
 /// What a text costs in a question, with its name, fields and figures.
 const TEXT_BYTES: usize = 1 << 10;
@@ -66,9 +68,13 @@ async fn ask<Q: Question>(
     ask.cursor = cursor;
     ask.view_only = !access.may_read();
 
+    let mode = access.node.word_rules(ask.common.mode).await?;
+    ask.common.mode = Some(mode);
+    let judged_in = if access.is_opened_by_room(mode).await { Mode::Words } else { mode };
+
     // A long wait begins the response, after which no error has its status. A question that may wait is therefore validated first.
     let node = access.node.clone();
-    let asking = Asking { access, ask, labels, tables, fingerprint: None, key: None };
+    let asking = Asking { access, ask, judged_in, labels, tables, fingerprint: None, key: None };
     let Analysis { regex, lemmas, .. } = &asking.ask.analysed.analysis;
     if !regex
         && lemmas.is_none()
@@ -90,6 +96,8 @@ async fn ask<Q: Question>(
 struct Asking<Q> {
     access: Access,
     ask: Ask<Q>,
+    /// The word rules by which the question is checked for what it reveals to a view-only link.
+    judged_in: Mode,
     labels: bool,
     tables: bool,
     /// Of the texts that were selected last.
@@ -105,7 +113,7 @@ enum Attempt<Q: Question> {
 impl<Q: Question> Asking<Q> {
     fn check(&self) -> ApiResult<()> {
         self.ask.check()?;
-        self.access.check_passages(self.ask.analysed.reveals_order(self.ask.common.mode))
+        self.access.check_passages(self.ask.analysed.reveals_order(self.judged_in))
     }
 
     /// Finds the mistakes that show before any text is read. It drops the selected texts, which would be too large for a queue.
@@ -124,7 +132,7 @@ impl<Q: Question> Asking<Q> {
         let Ask { common, cursor, .. } = &self.ask;
         let select = |which: &str, mode| cluster.select(which, mode);
         let Some(job) = cursor.as_deref().map_or(Ok(None), Q::job)? else {
-            return Ok(select(self.which(), common.mode)?);
+            return Ok(select(self.which(), common.word_rules())?);
         };
 
         let unknown = match cluster.wait(cluster.node.select_counted(job))? {
@@ -134,7 +142,7 @@ impl<Q: Question> Asking<Q> {
 
         // The word list of rows has a key in place of a job. Another relay knows only this request's own selection.
         let known = cluster.node.catalogue_cache.selection(job);
-        let (which, mode) = known.clone().unwrap_or((self.which().to_owned(), common.mode));
+        let (which, mode) = known.clone().unwrap_or((self.which().to_owned(), common.word_rules()));
         match select(&which, mode) {
             Ok(texts) if texts.has_rows() && texts.key() == job => Ok(texts),
             _ if known.is_some() => {
@@ -177,7 +185,7 @@ impl<Q: Question> Asking<Q> {
 
         // A count can take long, so the question has given back its budget.
         let node = asking.access.node.clone();
-        let may_count = asking.access.may_count(asking.ask.common.mode).await;
+        let may_count = asking.access.may_count(asking.ask.common.word_rules()).await;
         let job = match node.count_together(&texts.documents, texts.mode, may_count).await {
             Ok(job) => job,
             Err(error) => return Ok((asking, Err(error.into()))),
@@ -235,6 +243,11 @@ impl<Q: Question> Asking<Q> {
         answer.fingerprint = self.fingerprint.take();
         Ok(answer)
     }
+}
+
+/// Adds a route for each question that has a command, and for the one that only prepares others.
+pub fn with_questions(described: Described) -> Described {
+    questions::register(described).add::<ContentWords>()
 }
 
 impl Registry for Described {

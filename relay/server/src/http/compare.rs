@@ -23,7 +23,7 @@ use words::{Mode, Table};
 pub struct Sides {
     /// The target corpus: ids, names or conditions, separated by commas, or the id of a finished job, whose word rules then apply
     a: String,
-    /// The reference corpus, in the same form. By default all other texts
+    /// The reference corpus, in the same form. By default the other texts that have the fields by which `a` is selected
     #[serde(default)]
     b: String,
     /// Number of words for each side
@@ -74,7 +74,8 @@ pub async fn compare(access: Access, Asked(ask): Asked<Compare>, Query(sides): Q
 async fn answer(access: &Access, mut ask: Ask<Compare>, sides: &Sides) -> ApiResult<Answered<Compared>> {
     ask.limit = Some(sides.top.into());
     ask.view_only = !access.may_read();
-    let mode = ask.common.mode;
+    let mode = access.node.word_rules(ask.common.mode).await?;
+    ask.common.mode = Some(mode);
     let analysis = &ask.analysed.analysis;
 
     // Report mistakes before anything is counted.

@@ -30,10 +30,9 @@ use words::Mode;
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Parameters {
-    /// The rules for splitting text into words
-    #[param(inline)]
-    #[serde(default)]
-    mode: Mode,
+    /// The rules for splitting text into words. By default those of the room
+    #[param(inline, value_type = Mode, required = false)]
+    mode: Option<Mode>,
     /// How many of the most frequent words to report
     #[param(maximum = 100_000, default = 10)]
     #[serde(default = "crate::api::top_default")]
@@ -108,7 +107,7 @@ async fn counted(
 ) -> ApiResult<CountedFile> {
     let Parameters { mode, top, verify, sequence, name, encoding, column, sheet, r#as: taken_as } =
         parameters;
-    let (job_options, kind) = super::jobs::check_options(Options { mode, top, verify, sequence })?;
+    let (job_options, kind) = super::jobs::job_options(node, Options { mode, top, verify, sequence }).await?;
     let name = named(name)?;
     let retention = Retention::Transient;
     let id = |number| key.document("count", number);

@@ -7,6 +7,7 @@ use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
 use crate::api::view;
 use crate::api::{JobList, JobView, Options, Submission, Submitted};
+use crate::driver::NodeHandle;
 use crate::service::report;
 use axum::Json;
 use axum::http::{StatusCode, header};
@@ -19,7 +20,11 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 use words::NgramLength;
 
-pub fn check_options(Options { mode, top, verify, sequence }: Options) -> ApiResult<(JobOptions, JobKind)> {
+/// Validates the options, and fills in the word rules of the room.
+pub async fn job_options(
+    node: &NodeHandle,
+    Options { mode, top, verify, sequence }: Options,
+) -> ApiResult<(JobOptions, JobKind)> {
     if !(1..=limits::VERIFY_MAX).contains(&verify) {
         let max = limits::VERIFY_MAX;
         return Err(ApiError::bad_request(format!("verify={verify}: choose 1 to {max} members"))
@@ -31,6 +36,7 @@ pub fn check_options(Options { mode, top, verify, sequence }: Options) -> ApiRes
         ApiError::bad_request(format!("sequence={sequence}: phrases (n-grams) can have 1 to {max} words"))
             .hint("omit sequence to count single words")
     })?;
+    let mode = node.word_rules(mode).await?;
     Ok((JobOptions { mode, top: top.min(limits::SUMMARY_TOP_MAX as u32), verify }, kind))
 }
 
@@ -83,7 +89,7 @@ pub async fn submit(
 ) -> ApiResult<Response> {
     let hint = r#"send {"documents":["ID"],"mode":"words","top":10} with Content-Type: application/json"#;
     let Json(submission) = body.map_err(|error| error.hint(hint))?;
-    let (options, kind) = check_options(submission.options)?;
+    let (options, kind) = job_options(&access.node, submission.options).await?;
     let job = access.node.submit_job(key.job("jobs"), submission.documents, options, kind).await?;
     let location = format!("{}/jobs/{}", access.base, job.id);
     let submitted = Json(Submitted { id: job.id });

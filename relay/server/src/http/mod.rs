@@ -57,6 +57,7 @@ pub(crate) mod tls_onboarding;
 mod trash;
 mod uploads;
 mod versions;
+mod word_rules;
 mod words;
 mod writers;
 
@@ -125,7 +126,7 @@ pub fn router(state: AppState) -> Router {
 }
 
 fn described(state: &AppState) -> Described {
-    questions::register(Described::new(state))
+    ask::with_questions(Described::new(state))
         .of_server(routes!(health::live))
         .of_server(routes!(health::ready))
         .of_server_with_secret(routes!(metrics::show))
@@ -170,6 +171,8 @@ fn described(state: &AppState) -> Described {
         .of_room(View, routes!(events::of_job))
         .of_room_with_lists(View, routes!(compare::compare))
         .of_room(View, routes!(stop_words::stop_words))
+        .of_room(View, routes!(word_rules::show))
+        .of_room(Manage, routes!(word_rules::set))
         .of_room(View, routes!(answers::show))
         .of_room_with_lists(Manage, routes!(cluster::backup))
         .of_room(Contribute, routes!(kv::list))

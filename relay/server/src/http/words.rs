@@ -97,7 +97,7 @@ pub async fn words(
     result_of(&job)?;
 
     let mode = job.options.mode;
-    ask.common.mode = mode;
+    ask.common.mode = Some(mode);
     let prefix = prefix_as_counted(mode, &prefix);
     let selection = Selection { prefix, min, order, after, only: None, hidden: ask.hidden(mode) };
     let rows = Rows { node: access.node, job, ask, selection };

@@ -11,10 +11,19 @@ use node::api::{ErrorCode, Reply, Request};
 use node::state_machine::JobState;
 use std::collections::BTreeSet;
 use stored::tables;
+use words::Mode;
 
 impl NodeHandle {
     pub(crate) async fn read_catalogue(&self, query: Query) -> ServiceResult<Answer> {
         unpack!(self.request(Request::ReadCatalogue { query }).await?, Reply::Catalogue(answer) => answer)
+    }
+
+    /// The word rules that were `asked` for, or else those of the room.
+    pub(crate) async fn word_rules(&self, asked: Option<Mode>) -> ServiceResult<Mode> {
+        match asked {
+            Some(mode) => Ok(mode),
+            None => unpack!(self.read_catalogue(Query::WordRules).await?, Answer::WordRules(mode) => mode),
+        }
     }
 
     /// `None` unless the text is a transcript.

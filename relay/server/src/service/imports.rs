@@ -74,7 +74,7 @@ impl Groups {
             fields,
             id,
             bytes: part.bytes,
-            download: first.downloaded.as_ref().map(|table| FromDownload { original: table.id, arrived }),
+            download: first.downloaded.as_ref().map(|table| FromDownload::new(table, arrived)),
         })
     }
 }

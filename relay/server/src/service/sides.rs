@@ -22,7 +22,7 @@ pub(crate) enum Pair {
 }
 
 impl NodeHandle {
-    /// The counts of what `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts. Missing counts are
+    /// The counts of what `a` and `b` name: texts, or a job by its id. Without a name, `b` is the other texts. Missing counts are
     /// made now, if the client `may_count`. Also returns the warnings about the selections.
     pub(crate) async fn pair(
         &self,

@@ -118,12 +118,16 @@ async fn run<Q: Question + Args>(
     let mut ask = options.ask(parsed(matches)?)?;
     ask.analysed
         .read_files(|path| first_text(path).map(|text| String::from_utf8_lossy(&text).into_owned()))?;
-    ask.check()?;
+    if texts.local { ask.check() } else { ask.check_for_room() }?;
     warn_of_files_among_words::<Q>(matches, &texts);
 
     if let Some(file) = &mut file {
+        // The file names the rules, so they must be known before the question is asked.
+        if let Some(relay) = relay {
+            ask.common.mode = Some(client::of(relay)?.word_rules(ask.common.mode).await?);
+        }
         file.note("question", &(Q::NAME, &ask.analysed.question));
-        options.describe(file, ask.common.mode);
+        options.describe(file, ask.common.word_rules());
         texts.describe(file);
     }
     if let Some(Paging { shown, max, .. }) = Q::PAGING {
@@ -170,7 +174,7 @@ fn ask_files<Q: Question>(
     texts: &CorpusArguments,
     destination: &mut Destination<'_>,
 ) -> Result<Outcome<Q>, Failure> {
-    let (answer, refused) = texts.locally(ask.common.mode, |files| {
+    let (answer, refused) = texts.locally(ask.common.word_rules(), |files| {
         files.answer(ask, |first, more| {
             if let Some(file) = &mut destination.file {
                 file.note("texts", &files.texts_read());

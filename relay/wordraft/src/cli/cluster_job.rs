@@ -118,7 +118,6 @@ async fn run_on_cluster(
     let ask = arguments.ask(sequence)?;
     check_length(&ask)?;
     check_selection(&arguments.files, &ask.common)?;
-    let mode = ask.common.mode;
 
     let mut omissions = Omissions::default();
     let documents;
@@ -138,13 +137,19 @@ async fn run_on_cluster(
     check_number(documents.len())?;
 
     let top = arguments.top() as u32;
-    let options =
-        Options { mode, top: top.min(limits::SUMMARY_TOP_MAX as u32), verify: arguments.verify, sequence };
+    let options = Options {
+        mode: ask.common.mode,
+        top: top.min(limits::SUMMARY_TOP_MAX as u32),
+        verify: arguments.verify,
+        sequence,
+    };
     let id = client.submit(&Submission { documents, options }).await?;
     wait_for_job(client, id, cleanup).await?;
 
     // The job's own report neither hides nor groups words.
-    let needs_listing = arguments.export.is_printed() || ask.groups_forms() || !ask.hidden(mode).is_empty();
+    let needs_listing = arguments.export.is_printed()
+        || ask.groups_forms()
+        || !ask.hidden(ask.common.word_rules()).is_empty();
     let path = format!("jobs/{id}?top={}", if needs_listing { 0 } else { top });
     let later = |error: api::Error| {
         Failure::from(error)

@@ -26,7 +26,7 @@ pub struct Arguments {
     /// The text to examine
     #[arg(value_name = "A")]
     target: PathBuf,
-    /// The text to compare it with [default with --stored or --files: all other texts]
+    /// The text to compare it with [default with --stored or --files: the other texts that have the fields by which A is selected]
     #[arg(value_name = "B", required_unless_present_any = ["stored", "files", "reference_list"])]
     reference: Option<PathBuf>,
     /// Instead of B: a table with a word and its frequency in each row
@@ -75,7 +75,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     arguments.top.map_or(Ok(()), report::check_top)?;
     let file = arguments.export.open(arguments.stored.then_some(&global.relay), output)?;
     let mut ask = arguments.shared.ask(arguments.question.clone())?;
-    ask.analysed.analysis.check(ask.common.mode)?;
+    ask.analysed.analysis.check(ask.common.word_rules())?;
     let list = arguments.reference_list.as_deref().map(FrequencyList::read).transpose()?;
 
     let top = if file.is_some() { arguments.top } else { arguments.top.or(Some(TOP_DEFAULT)) };
@@ -162,18 +162,19 @@ impl Comparison<'_> {
         Ok(self.ask.compare(target, reference, None)?)
     }
 
-    /// Counts one side in this process, and returns its name too. `None` is all of --files but the target.
+    /// Counts one side in this process, and returns its name too. `None` is the others among --files.
     fn count(&mut self, side: Option<&Path>, label: &str) -> Result<(String, Table), Failure> {
         let Arguments { target, files: shared, fields, threads, reading, .. } = self.arguments;
         let paths =
             if shared.is_empty() { side.into_iter().map(Path::to_owned).collect() } else { shared.clone() };
         let inputs = input::all_or_suggest(paths, "--stored")?;
-        let settings = reading.local(self.ask.common.mode, *threads, fields.clone())?;
+        let settings = reading.local(self.ask.common.word_rules(), *threads, fields.clone())?;
 
         let selection = |side: &Path| Selection::from(&*side.to_string_lossy());
+        let mut name = side.map(|side| side.display().to_string());
         let count = |files: &Files| {
             match side {
-                None => files.select_others(&selection(target))?,
+                None => name = files.select_others(&selection(target))?,
                 Some(side) if !shared.is_empty() => files.select(Some(&selection(side)))?,
                 Some(_) => {}
             }
@@ -193,7 +194,7 @@ impl Comparison<'_> {
         }
         refused.retain(|file| self.refused.iter().all(|known| known.name != file.name));
         self.refused.append(&mut refused);
-        Ok((side.map_or_else(|| "the rest".to_owned(), |side| side.display().to_string()), table))
+        Ok((name.unwrap_or_else(|| "the rest".to_owned()), table))
     }
 
     fn write(self, mut compared: Answered<Compared>, output: &mut Output) -> Result<(), Failure> {

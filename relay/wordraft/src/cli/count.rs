@@ -89,7 +89,7 @@ impl CountOptions {
         }
 
         let mut ask = self.shared.ask(Counting::new(length, self.min))?;
-        ask.analysed.analysis.check(ask.common.mode)?;
+        ask.analysed.analysis.check(ask.common.word_rules())?;
         // Otherwise --top is the length of the report, and a file has all rows.
         if self.export.is_printed() {
             ask.limit = self.top.map(u64::from);
@@ -103,7 +103,8 @@ impl CountOptions {
         &self,
         count: impl FnOnce(&Files) -> Result<T, local::Error>,
     ) -> Result<(Option<T>, Omissions), Failure> {
-        let settings = self.reading.local(self.shared.common.mode, self.threads, self.fields.clone())?;
+        let settings =
+            self.reading.local(self.shared.common.word_rules(), self.threads, self.fields.clone())?;
         let ((counted, warnings), refused) =
             input::read("counting", input::all(self.files.clone())?, settings, |files| {
                 let counted = count(files)?;
@@ -173,7 +174,7 @@ fn count_totals(options: &CountOptions, output: &mut Output) -> Result<(), Failu
     let Sums { lines, total, bytes, .. } = sums;
     if output.is_json() {
         output.json(
-            &serde_json::json!({ "mode": common.mode, "bytes": bytes, "lines": lines, "total": total }),
+            &serde_json::json!({ "mode": common.word_rules(), "bytes": bytes, "lines": lines, "total": total }),
         )?;
     } else {
         output.line(format_args!("{lines} {total} {bytes}"))?;

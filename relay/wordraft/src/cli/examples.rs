@@ -52,6 +52,7 @@ const OTHERS: &[Example] = &[
     ("Set a field of one author's texts", "wordraft documents describe author=Flett --field job=keeper"),
     ("List the texts that a project has removed", "wordraft trash ls"),
     ("Erase them after a week, instead of a month", "wordraft trash keep 7"),
+    ("Count l'école as école everywhere in the room", "wordraft word-rules words,elision"),
     ("List counts with their ids", "wordraft jobs ls"),
     ("Create a room that the relay keeps, and print its link", "wordraft rooms create 'Class 7b'"),
     ("Print a code by which people join it", "wordraft rooms code 'Class 7b'"),

@@ -19,7 +19,7 @@ pub fn groups() -> [(&'static str, Vec<&'static str>); 6] {
             "Explore texts",
             ["open", "count", "ngrams"].into_iter().chain(ask::names()).chain(["compare"]).collect(),
         ),
-        ("Manage texts", vec!["preview", "documents", "trash", "jobs", "rooms", "sample"]),
+        ("Manage texts", vec!["preview", "documents", "trash", "word-rules", "jobs", "rooms", "sample"]),
         ("Store keys", vec!["kv", "lock"]),
         ("Run a cluster", vec!["relay", "node", "link", "status", "members", "leader", "relays", "safe-to"]),
         ("Back up and repair", vec!["backup", "restore", "recover", "replay"]),

@@ -64,6 +64,7 @@ mod upload;
 mod versions;
 #[cfg(windows)]
 mod windows;
+mod word_rules;
 mod written;
 
 use clap::{Parser, Subcommand};
@@ -117,6 +118,7 @@ enum Command {
     Preview(preview::Arguments),
     Documents(documents::Arguments),
     Trash(trash::Arguments),
+    WordRules(word_rules::Arguments),
     Jobs(jobs::Arguments),
     Rooms(rooms::Arguments),
     Kv(kv::Arguments),
@@ -235,6 +237,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Compare(arguments) => compare::run(global, arguments, output).await,
         Command::Question(arguments) => arguments.run(global, output).await,
         Command::Documents(arguments) => documents::run(global, arguments, output).await,
+        Command::WordRules(arguments) => word_rules::run(global, arguments, output).await,
         Command::Trash(arguments) => trash::run(global, arguments, output).await,
         Command::Jobs(arguments) => jobs::run(global, arguments, output).await,
         Command::Rooms(arguments) => rooms::run(global, arguments, output).await,

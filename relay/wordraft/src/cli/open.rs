@@ -232,7 +232,7 @@ async fn show(
 /// Gives the page an answer to open on.
 async fn count_all(client: &Client) -> Result<(), Failure> {
     let documents = documents::chosen_once(client, "").await?.iter().map(|text| text.id).collect();
-    let options = Options { mode: words::Mode::default(), top: PAGE_WORDS, verify: 1, sequence: 1 };
+    let options = Options { mode: None, top: PAGE_WORDS, verify: 1, sequence: 1 };
     client.submit(&Submission { documents, options }).await?;
     Ok(())
 }

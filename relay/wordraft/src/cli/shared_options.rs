@@ -114,7 +114,7 @@ fn for_terminal(argument: Arg) -> Arg {
             .value_parser(PossibleValuesParser::new(local::stop_list_names()))
             .ignore_case(true)
             .hide_possible_values(true),
-        "keep_negations" => argument.requires("stop_words"),
+        "keep_negations" | "keep_words" => argument.requires("stop_words"),
         "without" => argument
             .value_name("FILE")
             .value_parser(value_parser!(PathBuf))
@@ -162,7 +162,7 @@ impl<Q: Subject> FromArgMatches for SharedOptions<Q> {
 
 /// Parses a mode, and lists the possible values for help and completion.
 #[derive(Clone)]
-struct ModeParser;
+pub struct ModeParser;
 
 impl TypedValueParser for ModeParser {
     type Value = Mode;

@@ -31,7 +31,7 @@ async fn a_trend_of_reviews_shows_the_share_that_mention_a_word_by_month() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_french_text_gets_french_rules_and_a_search_names_what_it_misses() {
+async fn a_french_text_is_offered_french_rules_for_the_room_and_a_search_names_what_it_misses() {
     let relay = TestRelay::start(1).await;
     relay.cluster().see_final_level().await;
     let text = "Elle a pris de l'arsenic dans la nuit, et il ne le sait pas. Mais nous qui sommes avec Léon sur les quais du port? ";
@@ -41,6 +41,11 @@ async fn a_french_text_gets_french_rules_and_a_search_names_what_it_misses() {
     let tab = browser.open(&relay.link()).await;
     tab.click("#all-words").await;
     shows(&tab, "#language-rules", "French rules").await;
+    tab.click("#language-rules button").await;
+    tab.until("!document.querySelector('#language-rules')", TIMEOUT).await;
+    let rules = relay.room().get("word-rules").await.unwrap().ok();
+    assert_eq!(rules.json()["mode"], "words,elision");
+
     tab.type_into("#phrase", "arsenic|leon\u{e007}").await;
     shows(&tab, "#headline", "Times3Per").await;
     shows(&tab, "#warnings .missed", "3 more in léon").await;
@@ -48,8 +53,25 @@ async fn a_french_text_gets_french_rules_and_a_search_names_what_it_misses() {
 
     tab.click("#warnings .missed button").await;
     shows(&tab, "#headline", "Times6Per").await;
-    tab.click("#language-rules button").await;
+    relay.room().put("word-rules", r#"{"mode":"words"}"#).await.unwrap().ok();
     shows(&tab, "#warnings .missed", "3 more in l'arsenic").await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_guessed_stop_list_hides_no_topic_of_another_language() {
+    let relay = TestRelay::start(1).await;
+    relay.cluster().see_final_level().await;
+    let english = "It was a long war, and we were not at home when they said that all of the men had to go with him for this war. ";
+    let german = "Ich habe den Brief mit der Post an dich und die Kinder geschickt, aber er ist nicht zu euch gekommen, weil das Schiff auf dem Meer lag. ";
+    relay.room().post("documents?name=history.txt", english.repeat(20)).await.unwrap().ok();
+    relay.room().post("documents?name=brief.txt", german.repeat(3)).await.unwrap().ok();
+
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.click("#all-words").await;
+    shows(&tab, ".hiding", "common English and German words").await;
+    shows(&tab, "#frequent tbody th", "war").await;
 }
 
 #[tokio::test]

@@ -88,3 +88,50 @@ async fn a_room_is_chosen_by_its_name_and_says_which_texts_it_leaves_out() {
     assert_eq!(run("words --json").await.json()["total"], 0);
     assert!(run("words --room eight").await.stderr.contains("there is no room \"eight\""));
 }
+
+#[tokio::test]
+async fn commands_and_routes_use_the_word_rules_of_the_room_unless_they_name_others() {
+    let letters = Letters::new();
+    let relay = TestRelay::start(1).await;
+    let link = relay.link();
+    let run = async |line: &str| letters.run(&format!("{line} --relay {link}")).await;
+    relay.room().post("documents?name=roman.txt", "l'arsenic, l'arsenic, arsenic 😂").await.unwrap().ok();
+    assert_eq!(run("word-rules").await.output(), "words\n");
+    assert_eq!(run("word-rules words,elision,social").await.output(), "words,elision,social\n");
+
+    for line in ["words --csv", "count --documents * --csv"] {
+        assert!(run(line).await.output().contains("\narsenic,3"), "{line}");
+        assert!(run(&format!("{line} --mode words")).await.output().contains("\narsenic,1"), "{line}");
+    }
+    assert!(run("find 😂 --csv").await.output().contains("roman.txt"), "only these rules take it for a word");
+
+    let listed = relay.room().get("words").await.unwrap().ok().json();
+    let counted = relay.room().post("count", "l'eau").await.unwrap().ok().json();
+    assert_eq!([&listed["mode"], &counted["mode"]], ["words,elision,social"; 2]);
+}
+
+#[tokio::test]
+async fn a_selection_by_a_field_is_compared_only_with_texts_that_have_it() {
+    let letters = Letters::new();
+    let relay = TestRelay::start(1).await;
+    let link = relay.link();
+    let reviews = "rating,text\n1,not working\n2,not working at all\n4,fine app\n5,great app\n,unrated\n";
+    std::fs::write(letters.0.path().join("reviews.csv"), reviews).unwrap();
+    letters.run(&format!("documents add @/texts --relay {link}")).await.output();
+    letters.run(&format!("documents add @/reviews.csv --column text --rows --relay {link}")).await.output();
+
+    for place in [format!("--stored --relay {link}"), "--files @/reviews.csv --column text --rows".to_owned()]
+    {
+        let compared = letters.run(&format!("compare rating=1|2 --json {place}")).await.json();
+        let others = &compared["texts"][1];
+        assert_eq!(
+            (others["name"].as_str(), others["total"].as_u64()),
+            (Some("rating 4 or 5"), Some(4)),
+            "{place}"
+        );
+    }
+
+    let phrases =
+        format!("ngrams --length 2 --documents rating=1|2 --stop-words english --csv --relay {link}");
+    assert_eq!(letters.run(&phrases).await.output(), "word,count\nnot working,2\n");
+}

@@ -1,9 +1,10 @@
 //! Submits counts, and follows them to their end.
 
 use super::{Client, Request, Transport};
-use crate::{Error, JobView, ProgressView, StateView, Submission, Submitted, code, idempotency};
+use crate::{Error, JobView, ProgressView, StateView, Submission, Submitted, WordRules, code, idempotency};
 use base::ids::JobId;
 use http::Method;
+use words::Mode;
 
 pub enum JobEvent {
     Progress(ProgressView),
@@ -11,6 +12,14 @@ pub enum JobEvent {
 }
 
 impl<T: Transport> Client<T> {
+    /// The word rules that were `asked` for, or else those of the room.
+    pub async fn word_rules(&self, asked: Option<Mode>) -> Result<Mode, Error> {
+        match asked {
+            Some(mode) => Ok(mode),
+            None => Ok(self.fetch::<WordRules>(Request::get("word-rules")).await?.mode),
+        }
+    }
+
     pub async fn submit(&self, submission: &Submission) -> Result<JobId, Error> {
         let request = Request::new(Method::POST, "jobs")
             .header(idempotency::HEADER, &self.unique_name())

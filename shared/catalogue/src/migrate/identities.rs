@@ -38,6 +38,7 @@ impl Commit {
                     | Step::HoldMissingTexts
                     | Step::Unsettle { .. }
                     | Step::Withdraw { .. }
+                    | Step::WordRules(_)
             )
         };
         self.steps.iter().any(is_new)

@@ -19,6 +19,7 @@ use crate::{
 use base::ids::DocumentId;
 use rows::labels::Label;
 use std::collections::BTreeMap;
+use words::Mode;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Plan {
@@ -65,6 +66,10 @@ impl<'a> Planner<'a> {
             is_stored: self.texts.text(text.id).is_some(),
             table: upload.table.as_deref(),
         };
+        if let Some(rules) = upload.word_rules.filter(|_| !text.is_temporary) {
+            self.adopt_word_rules(rules);
+        }
+
         let container = upload.container;
         let stands = match &upload.placement {
             Placement::Table(version) => return self.table(new, version, upload),
@@ -130,9 +135,24 @@ impl<'a> Planner<'a> {
             Edit::FinishFile(reading) => self.push_removal(Step::FileRead(reading.clone()))?,
             Edit::Answer { doubt, decision } => self.answer(*doubt, *decision)?,
             Edit::DismissMissing => self.dismiss_missing(),
+            Edit::SetWordRules(rules) => self.set_word_rules(*rules),
             Edit::RecordComparisons(found) => self.steps.push(Step::Compared(found.clone())),
         }
         Ok(self.finish())
+    }
+
+    /// A room never gets an outdated revision of the rules, and one with the standard rules stores nothing.
+    fn set_word_rules(&mut self, rules: Mode) {
+        let rules = rules.current();
+        self.steps.push(Step::WordRules((rules != Mode::default()).then_some(rules)));
+    }
+
+    /// A download brings its rules only into an empty room that has none, where they change no figure.
+    fn adopt_word_rules(&mut self, rules: Mode) {
+        let is_new_room = self.catalogue.own_word_rules.is_none() && self.texts.ids_after(None, 1).is_empty();
+        if is_new_room && self.rights == Rights::All {
+            self.set_word_rules(rules);
+        }
     }
 
     fn finish(self) -> Plan {

@@ -144,6 +144,7 @@ fn a_contributor_replaces_only_their_own_texts() {
     assert_eq!(room.counted(), ["a.txt: final", "a.txt: model"]);
     assert_eq!(room.edit(Edit::MakeCurrent(vec![teachers])), Err(Refusal::NotPermitted));
     assert_eq!(room.edit(Edit::KeepTrashFor { days: 0 }), Err(Refusal::NotPermitted));
+    assert_eq!(room.edit(Edit::SetWordRules(words::Mode::Ascii)), Err(Refusal::NotPermitted));
 }
 
 #[test]
@@ -236,4 +237,23 @@ fn a_transcript_has_the_labels_of_its_latest_upload_until_it_is_deleted() {
     room.delete(text);
     assert_eq!(labels(&room), Answer::Labels(None));
     assert!(room.catalogue.transcripts().is_empty());
+}
+
+#[test]
+fn a_download_brings_its_word_rules_only_into_a_managers_empty_room() {
+    use words::Mode;
+    let restored = |prepare: fn(&mut Room)| {
+        let mut room = Room::new();
+        prepare(&mut room);
+        let upload =
+            Upload { word_rules: Some(Mode::Unicode), ..Upload::new(Placement::ALONE, Fields::new()) };
+        let planned = room.plan("a.txt", "sea", &upload).unwrap();
+        room.commit(planned).unwrap();
+        room.catalogue.word_rules()
+    };
+
+    assert_eq!(restored(|_| {}), Mode::Unicode);
+    assert_eq!(restored(|room| _ = room.add("b.txt", "hill")), Mode::Words);
+    assert_eq!(restored(|room| room.rights = Rights::Own(Some(member(2)))), Mode::Words);
+    assert_eq!(restored(|room| _ = room.edit(Edit::SetWordRules(Mode::Ascii)).unwrap()), Mode::Ascii);
 }

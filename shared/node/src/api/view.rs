@@ -46,6 +46,9 @@ pub struct ClusterView {
     /// The latest terms among the entries that this node has applied, oldest first.
     #[serde(default)]
     pub terms: Vec<TermStart>,
+    /// The word rules of the room, as far as this node has applied the log.
+    #[serde(default)]
+    pub word_rules: words::Mode,
 }
 
 /// The first entry of a term that this node has seen.

@@ -104,6 +104,7 @@ pub(crate) fn cluster_view(env: &Env, view_inputs: &ViewInputs<'_>) -> ClusterVi
         blocked: env.machine.state().policies.blocked().map(blocked).collect(),
         votes: view_inputs.votes.cloned(),
         terms: view_inputs.terms.to_vec(),
+        word_rules: env.machine.catalogue().word_rules(),
     }
 }
 

@@ -89,7 +89,10 @@ impl StateMachine {
     /// Returns the hash of the whole state. Members at the same applied index must agree on it.
     pub fn digest(&self) -> u64 {
         let counters = (self.state.keys.version(), self.state.sessions.opened());
-        let digest = self.sums.digest ^ Fingerprint::of("counters", &(), &counters).hash;
+        let mut digest = self.sums.digest ^ Fingerprint::of("counters", &(), &counters).hash;
+        if let Some(rules) = self.state.catalogue.own_word_rules() {
+            digest ^= Fingerprint::of("word rules", &(), &rules).hash;
+        }
         if self.rules().has_catalogue {
             digest ^ Fingerprint::of("catalogue", &(), self.state.catalogue.settings()).hash
         } else {

@@ -78,7 +78,7 @@ impl Encoder {
             row_edits: MapEncoder::followed_by(&(catalogue.settings(), catalogue.relations.len())),
             relations: MapEncoder::followed_by(&catalogue.withdrawn.len()),
             withdrawn: MapEncoder::followed_by(&catalogue.unsettled.len()),
-            unsettled: MapEncoder::followed_by(&()),
+            unsettled: MapEncoder::followed_by(&catalogue.own_word_rules()),
             level: programs.level(),
         }
     }

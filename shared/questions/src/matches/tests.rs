@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 fn search(phrase: &str, mode: &str, regex: bool, text: &str) -> Answered<LineList> {
     let question = Find { phrase: phrase.into(), width: 0, ..Find::default() };
-    let common = Common { mode: mode.parse().unwrap(), matches: Listed::Always, ..Common::default() };
+    let common = Common { mode: Some(mode.parse().unwrap()), matches: Listed::Always, ..Common::default() };
     answer(question, Analysis { regex, ..Analysis::default() }, common, &[text]).unwrap()
 }
 

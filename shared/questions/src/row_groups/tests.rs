@@ -218,7 +218,7 @@ fn corpora(rng: &mut Rng, mode: Mode) -> [Memory; 2] {
 
 /// All pages, without their cursors.
 fn answer<Q: Question>(corpus: &Memory, parameters: &Value) -> Result<Vec<Value>, Error> {
-    let common = Common { mode: corpus.mode, ..serde_json::from_value(parameters.clone()).unwrap() };
+    let common = Common { mode: Some(corpus.mode), ..serde_json::from_value(parameters.clone()).unwrap() };
     let analysis: Analysis = serde_json::from_value(parameters.clone()).unwrap();
     let question: Q = serde_json::from_value(parameters.clone()).unwrap();
     let mut ask = Ask::new(question, common, analysis, |_| Ok(""))?;

@@ -50,9 +50,15 @@ pub struct FromDownload {
     pub original: DocumentId,
     /// The tables that stand for the download's earlier ones. Tables that arrive together are no versions of each other.
     pub arrived: Vec<DocumentId>,
+    word_rules: Option<words::Mode>,
 }
 
 impl FromDownload {
+    pub fn new(table: &rows::DownloadedTable, arrived: Vec<DocumentId>) -> FromDownload {
+        let word_rules = table.word_rules.as_ref().and_then(|name| name.parse().ok());
+        FromDownload { original: table.id, arrived, word_rules }
+    }
+
     /// Every download of a table has the same source.
     fn file(&self) -> Hash {
         Hash::of(format!("downloaded table {}", self.original).as_bytes())
@@ -453,6 +459,7 @@ impl<C: Cluster> Import<C> {
             is_batch: false,
             has_other_rows: !is_unchanged,
             has_lost_rows: tally.trashed > 0,
+            word_rules: self.new.download.as_ref().and_then(|download| download.word_rules),
         };
         Ok((draft, imported, tally))
     }

@@ -49,6 +49,8 @@ pub(super) struct Draft<'a> {
     pub former_rows: Vec<DocumentId>,
     pub has_other_rows: bool,
     pub has_lost_rows: bool,
+    /// See [`Upload::word_rules`].
+    pub word_rules: Option<words::Mode>,
     /// It has only some of the edits, so the state keeps them all.
     pub is_batch: bool,
 }
@@ -67,6 +69,7 @@ impl<'a> Draft<'a> {
             former_rows: Vec::new(),
             has_other_rows: false,
             has_lost_rows: false,
+            word_rules: None,
             is_batch: false,
         }
     }
@@ -153,10 +156,12 @@ impl<C: Cluster> Writer<C> {
         let origin = draft.origin.take();
         let copied_rows = std::mem::take(&mut draft.table.copies);
         let former_rows = std::mem::take(&mut draft.former_rows);
+        let word_rules = draft.word_rules;
         let placement = Placement::Table(Box::new(version_of(tables, draft, &groups)?));
         let details = Upload {
             copied_rows,
             former_rows,
+            word_rules,
             is_erasure: self.is_erasure,
             ..Upload::new(placement, fields)
         };

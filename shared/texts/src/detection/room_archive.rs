@@ -62,6 +62,9 @@ pub struct Entry {
     /// Whether it counts only once together with an equal text that precedes it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_copy: bool,
+    /// The name of the room's word rules, unless they were the standard ones. Each entry has it, since any may arrive first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub word_rules: Option<String>,
     /// Set for a table.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub table: Option<TableEntry>,
@@ -143,6 +146,7 @@ impl Reader<'_> {
             table: entry.read_from,
             word_list: entry.word_list,
             may_be_copy: entry.may_be_copy,
+            word_rules: entry.word_rules,
         }));
         Ok(self.texts.end(Metadata {
             encoding: None,

@@ -85,6 +85,8 @@ pub struct DownloadedText {
     pub word_list: Option<String>,
     /// Whether it counts only once together with an equal text that precedes it.
     pub may_be_copy: bool,
+    /// The name of the room's word rules, unless they were the standard ones.
+    pub word_rules: Option<String>,
 }
 
 /// The round and the pupil of a text in a room's download.

@@ -49,9 +49,6 @@ thread_local! {
 /// Local storage: the theme that was chosen.
 const THEME_KEY: &str = "wordraft theme";
 
-/// Local storage: what counts as a word.
-const MODE_KEY: &str = "wordraft mode words";
-
 #[derive(Clone, Debug, PartialEq)]
 pub struct RoomAddress {
     pub origin: String,
@@ -453,14 +450,6 @@ pub fn set_theme(theme: &str) {
         // Fails only for invalid attribute names.
         let _never = root.set_attribute("data-theme", theme);
     }
-}
-
-pub fn remembered_mode() -> Option<String> {
-    local()?.get_item(MODE_KEY).ok()?
-}
-
-pub fn remember_mode(mode: &str) {
-    remember(MODE_KEY, mode);
 }
 
 fn remember(key: &str, value: &str) {

@@ -130,7 +130,7 @@ pub fn CloudFigure(FigureProps { title, bars, job, on_word }: &FigureProps) -> H
     let spellings: Vec<_> = plain.flat_map(|bar| [bar.label.clone(), capitalised(&bar.label)]).collect();
     let mut options = Options::default().among(&job.map(|job| job.id.to_string()).unwrap_or_default());
     options.common.mode =
-        job.map_or(Mode::Words, |job| job.options.mode.current()).toggled(WordOptions::CASE);
+        Some(job.map_or(Mode::Words, |job| job.options.mode.current()).toggled(WordOptions::CASE));
     if use_context::<HasTables>().is_some_and(|it| it.0) {
         options = options.with_tables();
     }

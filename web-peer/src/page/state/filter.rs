@@ -1,7 +1,7 @@
 //! Conditions on fields as the filter bar writes them: `rating=1|2 & date>=2020-03`. The relay evaluates the same text for each question;
 //! the page reads it to show the controls, and the number of texts that remain.
 
-use super::fields::{Field, Value, written};
+use super::fields::{Field, VALUES_MAX, Value, written};
 use base::ids::DocumentId;
 use questions::fields::{Scale, compare_codes, number_of};
 use questions::selection::{Quoted, split};
@@ -58,7 +58,14 @@ impl<'a> Clause<'a> {
         }
     }
 
-    /// The condition for all other texts, if there is one.
+    /// The texts with the other values of its field. `None` if there are none, or too many to list.
+    pub fn others(&self) -> Option<Value> {
+        let values: Vec<&Value> = self.field.every().iter().filter(|value| !self.admits(value)).collect();
+        let is_complete = self.field.omitted.values == 0 && values.len() <= VALUES_MAX;
+        (is_complete && !values.is_empty() && !self.field.is_table()).then(|| self.field.union(&values))
+    }
+
+    /// The condition for all other texts, also for those without the field, if there is one.
     pub fn negated(&self) -> Option<String> {
         let condition = self.value.condition.as_ref().filter(|_| matches!(self.test, Test::OneOf(_)))?;
         Some(condition.replacen('=', "!=", 1))
@@ -206,6 +213,15 @@ mod tests {
     use super::*;
     use crate::page::state::fields::tests::fields_of_rows;
     use wasm_bindgen_test::wasm_bindgen_test;
+
+    #[wasm_bindgen_test]
+    fn the_others_of_a_clause_are_the_other_values_of_its_field() {
+        let fields = fields_of_rows("stars", &["1", "2", "4", "5"]);
+        for chosen in ["stars=1|2", "stars<=2"] {
+            let others = read(chosen, &fields).unwrap()[0].others().unwrap();
+            assert_eq!((&*others.label, others.condition.as_deref()), ("4 or 5 (stars)", Some("stars=4|5")));
+        }
+    }
 
     #[wasm_bindgen_test]
     fn a_filter_is_read_as_it_was_written() {

@@ -3,9 +3,11 @@
 use super::languages::{Languages, Recognition, use_recognised};
 use super::model::Model;
 use super::question::settings_of_address;
+use super::word_rules::use_mode;
 use crate::page::browser::format::{capitalised, list};
-use crate::page::browser::http::parameters;
+use crate::page::browser::http::{parameters, use_fetched};
 use crate::page::browser::{address, storage};
+use questions::content_words::ContentWordList;
 use questions::{Common, EXTENDED_STOP_WORDS};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
@@ -38,6 +40,9 @@ pub struct Hidden {
     /// Whether the lists follow the languages of the room.
     #[serde(default)]
     pub is_automatic: bool,
+    /// The words of guessed lists that are content words in another of those languages, with commas between them.
+    #[serde(skip)]
+    pub kept: String,
 }
 
 impl Hidden {
@@ -66,7 +71,7 @@ impl Hidden {
     pub fn of_address() -> Option<Hidden> {
         let [lists, own] = settings_of_address(IN_ADDRESS)?;
         let lists = lists.iter().flat_map(|lists| lists.split(',')).map(str::to_owned).collect();
-        Some(Hidden { lists, own: own.unwrap_or_default(), is_automatic: false })
+        Some(Hidden { lists, own: own.unwrap_or_default(), is_automatic: false, kept: String::new() })
     }
 
     fn own_words(&self) -> Vec<&str> {
@@ -78,7 +83,13 @@ impl Hidden {
     /// The options of a request that hides these words.
     pub fn options(&self) -> Common {
         let lists: Vec<&str> = self.lists.iter().map(String::as_str).collect();
-        Common { stop_words: lists.join(","), without: self.own_words().join(","), ..Common::default() }
+        let keep_words = if self.is_automatic { self.kept.clone() } else { String::new() };
+        Common {
+            stop_words: lists.join(","),
+            without: self.own_words().join(","),
+            keep_words,
+            ..Common::default()
+        }
     }
 
     pub fn remember(&self) {
@@ -124,6 +135,25 @@ pub fn language_of(list: &str) -> &str {
     list.trim_end_matches("-extended")
 }
 
+/// The guessed `lists` with the words that they must not hide. `None` until these are known.
+#[hook]
+fn use_guess(model: &Model, lists: BTreeSet<String>) -> Option<(BTreeSet<String>, String)> {
+    let mode = use_mode();
+    let names: Vec<&str> = lists.iter().map(String::as_str).collect();
+    let query = parameters(&[("stop_words", &names.join(",")), ("mode", mode.as_str()), ("tables", "true")]);
+    let path = if lists.len() > 1 { format!("content-words?{query}") } else { String::new() };
+    let fetched = use_fetched(path.clone(), model.stored_changed);
+    if path.is_empty() {
+        return Some((lists, String::new()));
+    }
+
+    Some(match &*fetched.filter(|fetched| fetched.path == path)?.answer::<ContentWordList>() {
+        Ok(found) => (lists, found.words.join(",")),
+        // Without the answer, any of the lists might hide a topic.
+        Err(_) => Default::default(),
+    })
+}
+
 /// All tables below it hide the same words. Until the user chooses, these are the stop words of the texts' languages.
 #[component]
 pub fn Provider(props: &ProviderProps) -> Html {
@@ -132,14 +162,18 @@ pub fn Provider(props: &ProviderProps) -> Html {
         named => named.unwrap_or_else(Hidden::remembered),
     });
     let Recognition { languages, is_pending } = use_recognised(&props.model);
-    let is_current = hidden.lists == languages.0.iter().map(|language| list_of(language)).collect();
-    let undecided = Undecided(hidden.is_automatic && (is_pending || !is_current));
-    use_effect_with(languages.clone(), {
+    let lists: BTreeSet<String> = languages.0.iter().map(|language| list_of(language)).collect();
+    let follows_guess = hidden.is_automatic || !lists.is_empty() && hidden.lists == lists;
+    let guess = use_guess(&props.model, if follows_guess { lists } else { BTreeSet::new() });
+
+    let is_current =
+        guess.as_ref().is_some_and(|(lists, kept)| (lists, kept) == (&hidden.lists, &hidden.kept));
+    let undecided = Undecided(follows_guess && (is_pending || !is_current));
+    use_effect_with(guess.filter(|_| follows_guess && !(is_current && hidden.is_automatic)), {
         let hidden = hidden.clone();
-        move |Languages(languages)| {
-            let lists = languages.iter().map(|language| list_of(language)).collect();
-            if hidden.is_automatic || !languages.is_empty() && hidden.lists == lists {
-                hidden.set(Hidden { lists, is_automatic: true, ..(*hidden).clone() });
+        move |guess| {
+            if let Some((lists, kept)) = guess.clone() {
+                hidden.set(Hidden { lists, kept, is_automatic: true, ..(*hidden).clone() });
             }
         }
     });

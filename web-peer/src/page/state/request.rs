@@ -43,7 +43,7 @@ pub fn use_options(texts: &str) -> Options {
 #[hook]
 pub fn use_options_by_part(texts: &str, is_divided: bool) -> Options {
     let mut common = use_hidden().options();
-    common.mode = *use_mode();
+    common.mode = Some(*use_mode());
     // A view asks several questions about one search, and one of them is enough to list its matches.
     common.matches = Listed::Never;
 

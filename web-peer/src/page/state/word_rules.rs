@@ -1,14 +1,10 @@
-//! The word rules (tokenisation mode) for all counts and questions on the page.
+//! The word rules (tokenisation mode) for all counts and questions on the page: those of the room, unless the user or a link
+//! has chosen others.
 
 use super::question::mode_of_address;
-use crate::page::browser::address;
-use std::sync::OnceLock;
+use std::ops::Deref;
 use words::{Mode, WordOptions};
-use yew::html::ChildrenProps;
 use yew::prelude::*;
-
-/// Whether the page was opened with a link that names its rules. Later addresses all do.
-static IS_LINKED: OnceLock<bool> = OnceLock::new();
 
 /// The option of each language that has one, and what it does.
 const LANGUAGES: [(&str, WordOptions, &str); 4] = [
@@ -33,29 +29,52 @@ pub fn of_languages(languages: &[String]) -> (Mode, Vec<&'static str>) {
     (mode, effects)
 }
 
-/// Whether the page may choose the rules. A link that cannot start counts has to use those that exist.
-pub fn are_automatic() -> bool {
-    IS_LINKED.get() == Some(&false) && address::remembered_mode().is_none() && !address::only_watches()
-}
-
 /// The options of languages respell words, but leave their number as it is.
 pub fn has_usual_totals(mode: Mode) -> bool {
     let mode = mode.current();
     mode == Mode::Words || LANGUAGES.iter().any(|(_, option, _)| mode == Mode::WordsWith(*option))
 }
 
-/// Provides the mode to its children: from the address, or as last chosen on this device.
-#[component]
-pub fn Provider(props: &ChildrenProps) -> Html {
-    IS_LINKED.get_or_init(|| mode_of_address().is_some());
-    let remembered = || address::remembered_mode().and_then(|mode| mode.parse().ok());
-    let mode = use_state(|| mode_of_address().or_else(remembered).unwrap_or_default());
-    html! {
-        <ContextProvider<UseStateHandle<Mode>> context={mode}>{ props.children.clone() }</ContextProvider<UseStateHandle<Mode>>>
+/// Dereferences to the rules that apply.
+#[derive(Clone, PartialEq)]
+pub struct WordRules {
+    pub of_room: Mode,
+    /// Without a choice, the page follows each change of the room's rules.
+    chosen: UseStateHandle<Option<Mode>>,
+}
+
+impl WordRules {
+    /// Changes the rules of this page only.
+    pub fn set(&self, mode: Mode) {
+        self.chosen.set((mode != self.of_room).then_some(mode));
+    }
+
+    pub fn follow_room(&self) {
+        self.chosen.set(None);
     }
 }
 
+impl Deref for WordRules {
+    type Target = Mode;
+
+    fn deref(&self) -> &Mode {
+        (*self.chosen).as_ref().unwrap_or(&self.of_room)
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct ProviderProps {
+    pub room: Mode,
+    pub children: Html,
+}
+
+#[component]
+pub fn Provider(props: &ProviderProps) -> Html {
+    let rules = WordRules { of_room: props.room, chosen: use_state(mode_of_address) };
+    html! { <ContextProvider<WordRules> context={rules}>{ props.children.clone() }</ContextProvider<WordRules>> }
+}
+
 #[hook]
-pub fn use_mode() -> UseStateHandle<Mode> {
+pub fn use_mode() -> WordRules {
     use_context().expect("the page provides the mode")
 }

@@ -63,7 +63,7 @@ pub fn Hiding() -> Html {
                 </label>
                 if let Some(Ok(StopWordLists { languages })) = lists.as_deref() {
                     <fieldset class="ticks">
-                        <legend>{ "Common words (stop words). Phrases are hidden if they begin or end with one. Totals still include them." }</legend>
+                        <legend>{ "Common words (stop words). Phrases are hidden if they begin or end with one, unless it is a negation. Totals still include them." }</legend>
                         { for languages.iter().map(list) }
                     </fieldset>
                 }
@@ -71,6 +71,9 @@ pub fn Hiding() -> Html {
             if let Some(description) = hidden.description() {
                 <p class="quiet" role="status">
                     { markup::quoting(&format!("Hidden: {description}. ")) }
+                    if hidden.is_automatic && !hidden.kept.is_empty() {
+                        { "Those that mean something in another of these languages stay visible. " }
+                    }
                     <button class="link" onclick={move |_: MouseEvent| change(Hidden::default())}>{ "Show all words" }</button>
                 </p>
             }

@@ -1,7 +1,6 @@
 //! The controls for the word rules.
 
 use super::markup::value_of;
-use crate::page::browser::address;
 use crate::page::state::word_rules::use_mode;
 use words::{Mode, WordOptions};
 use yew::prelude::*;
@@ -11,10 +10,7 @@ pub fn Rules() -> Html {
     let mode = use_mode();
     let change = {
         let mode = mode.clone();
-        move |chosen: Mode| {
-            address::remember_mode(chosen.as_str());
-            mode.set(chosen);
-        }
+        move |chosen: Mode| mode.set(chosen)
     };
     let choose = {
         let change = change.clone();

@@ -131,6 +131,7 @@ impl FakeCluster {
             Request::ReadCatalogue { query } => Ok(Reply::Catalogue(match query {
                 catalogue::Query::Labels(_) => catalogue::Answer::Labels(None),
                 Query::Trash { .. } => catalogue::Answer::Trash(Default::default()),
+                Query::WordRules => catalogue::Answer::WordRules(Default::default()),
                 Query::Rounds => catalogue::Answer::Rounds(Vec::new()),
                 Query::Doubts => catalogue::Answer::Doubts(Default::default()),
                 Query::HandIns { .. } => catalogue::Answer::HandIns(Vec::new()),
@@ -230,6 +231,7 @@ impl FakeCluster {
             level: Level::NEWEST,
             incomplete: Vec::new(),
             blocked: Vec::new(),
+            word_rules: Default::default(),
             votes: None,
             terms: Vec::new(),
         }

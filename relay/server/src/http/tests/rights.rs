@@ -31,13 +31,13 @@ const ROUTES_BY_PERMISSION: [&str; 6] = [
      delete cluster/relays/{relay}, delete code, delete kv/{key}, delete project/doubts, delete trash, get backup, get cluster/faults, get cluster/guests, get cluster/members/{node}/link, get code, get download, \
      get project, get project/doubts, get rounds, get rounds/{round}/texts, get rounds/{round}/texts/{document}, get rounds/{round}/writers, get trash, \
      patch project, patch project/doubts, patch rounds/{round}, patch trash, post cluster/faults, post cluster/transfer, \
-     post lab/faults, post lab/voters, post revocations, post rounds, post rounds/{round}/texts, put cluster/members/{node}/policy, put code, put kv/{key}",
+     post lab/faults, post lab/voters, post revocations, post rounds, post rounds/{round}/texts, put cluster/members/{node}/policy, put code, put kv/{key}, put word-rules",
     "nothing: get /api/docs, get /api/openapi.json, get /livez, get /readyz, post /api/v1/join",
     "read: get collocates, get documents/{document}/content, get find, get parts, get passage",
     "secret: get /api/v1/rooms, post /api/v1/rooms",
-    "view: get /api/v1/rooms/{room}, get answers/{answer}, get changes, get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get dispersion, \
+    "view: get /api/v1/rooms/{room}, get answers/{answer}, get changes, get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get content-words, get dispersion, \
      get documents, get documents/{document}, get frequencies, get invitations, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
-     get keywords, get mentions, get rows, get stop-words, get tables, get trend, get variety, get words",
+     get keywords, get mentions, get rows, get stop-words, get tables, get trend, get variety, get word-rules, get words",
 ];
 
 #[tokio::test]

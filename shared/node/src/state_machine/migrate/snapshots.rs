@@ -21,8 +21,8 @@ use std::collections::BTreeMap;
 /// The state before the first entry of a log, in version 5.
 pub(crate) const EMPTY_SNAPSHOT: &[u8] = &[5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
-/// Version 11 lacks the last three maps of the state. They are empty at its level, so each takes one zero.
-pub(crate) const CUT_BYTES: usize = 3;
+/// Version 11 lacks the last three maps of the state, and the word rules. They are empty at its level, so each takes one zero.
+pub(crate) const CUT_BYTES: usize = 4;
 
 /// Gives an encoded state the format of its `level`, which members of an earlier release may have to read.
 pub(crate) fn cut_snapshot(bytes: &mut Vec<u8>, level: Level) {

@@ -50,6 +50,7 @@ fn random_edit(rng: &mut Rng) -> Edit {
         5 => Edit::MoveFiles(vec![catalogue::Move { from: path, to: other, content: None }]),
         6 => Edit::Recover(vec![texts[0]]),
         7 => Edit::Erase(vec![texts[0]]),
+        8 if rng.below(2) == 0 => Edit::SetWordRules(words::Mode::ALL[rng.below(4) as usize]),
         8 => Edit::KeepTrashFor { days: rng.below(2) as u16 },
         _ => Edit::OpenRound { name: path + &other, key: RoundKey(1) },
     }

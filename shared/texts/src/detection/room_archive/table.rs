@@ -257,8 +257,12 @@ impl Reader<'_> {
         table: &TableEntry,
         file: &mut dyn Read,
     ) -> Result<usize, Refusal> {
-        let downloaded =
-            DownloadedTable { id: table.id, label: table.label.clone(), fields: entry.fields.clone() };
+        let downloaded = DownloadedTable {
+            id: table.id,
+            label: table.label.clone(),
+            fields: entry.fields.clone(),
+            word_rules: entry.word_rules.clone(),
+        };
         let mut has_begun = false;
         let mut pass_on = |group: Option<NewGroup>| {
             let Some(rows) = group else { return Ok(()) };

@@ -21,6 +21,7 @@ use api::TableSummary;
 use api::client::Request;
 use base::ids::DocumentId;
 use bridge::files::OwnedSheet;
+use questions::selection::has_condition;
 use questions::word_list::WordList;
 use questions::{Analysis, Subject as _};
 use std::collections::BTreeSet;
@@ -283,6 +284,7 @@ pub fn use_about(
         (Some(list), _) => format!("the frequency list {list}"),
         (None, Some(name)) => format!("{name}, {}", plural(others as u64, "text", "texts")),
         (None, None) if !beside.is_empty() => format!("all {others} texts"),
+        (None, None) if has_condition(which) => format!("the other texts that have the fields of {which}"),
         (None, None) => plural(others.saturating_sub(texts) as u64, "other text", "other texts"),
     });
 

@@ -56,7 +56,7 @@ pub fn Comparison(props: &Props) -> Html {
     let Props { a, b, is_list, names, remark, on_word, .. } = props;
     let folder = use_folder();
     let mut options = use_options("");
-    options.common.keep_negations = true;
+    options.common.keep_negations = !options.common.stop_words.is_empty();
     let query = if *is_list {
         options.compare(a, None, Some(b), TOP)
     } else {
@@ -82,7 +82,7 @@ pub fn Comparison(props: &Props) -> Html {
         Some(Ok(found @ Answered { answer: report, .. })) => {
             tables = html! {
                 <>
-                    if report.mode != options.common.mode {
+                    if report.mode != options.common.word_rules() {
                         <p class="quiet">{ sentences::other_rules(report.mode) }</p>
                     }
                     <div class="charts">{ for [0, 1].map(|at| keywords(report, at, names, &folder, &sides[at])) }</div>
@@ -125,7 +125,7 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize, selection: &str) -
     let mut words = Vec::new();
     if let Some(report) = report {
         options = options.among(&job.map_or_else(|| selection.to_owned(), |job| job.to_string()));
-        options.common.mode = report.mode;
+        options.common.mode = Some(report.mode);
         options.analysis.regex = false;
         words.extend([&report.typical.a, &report.typical.b][side].iter().map(|word| literally(&word.word)));
     }

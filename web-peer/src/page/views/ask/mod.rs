@@ -66,6 +66,9 @@ use yew::prelude::*;
 /// The most texts that a question names one by one.
 const LISTED_MAX: usize = 1000;
 
+/// A longer list of values does not fit into a heading.
+const LABEL_BYTES_MAX: usize = 60;
+
 /// Keeps the question and the address in step.
 #[hook]
 fn use_question_in_address(asked: Option<Question>, settings: Vec<String>, filter: UseStateSetter<String>) {
@@ -75,6 +78,8 @@ fn use_question_in_address(asked: Option<Question>, settings: Vec<String>, filte
     let hidden = use_hidden();
     let latest = use_mut_ref(|| hidden.clone());
     latest.replace(hidden);
+    let latest_mode = use_mut_ref(|| mode.clone());
+    latest_mode.replace(mode.clone());
     let shown = use_mut_ref(|| None);
     shown.replace(asked.clone());
     use_effect_with((asked, *mode, settings), |(asked, mode, settings)| {
@@ -88,6 +93,7 @@ fn use_question_in_address(asked: Option<Question>, settings: Vec<String>, filte
                 controller.open(asked);
             }
             if let Some(asked) = mode_of_address() {
+                let mode = latest_mode.borrow().clone();
                 mode.set(asked);
             }
             if let Some(asked) = analysis::of_address() {
@@ -409,13 +415,22 @@ fn Answers(props: &AnswersProps) -> Html {
                 narrowing::narrowed(model, [&a, &b], &filter);
             let is_narrowed = first != a || second != b;
             let [name, other] = names;
-            let is_rest = b.is_empty() && (name.is_some() || !second.is_empty());
-            let names = [name, other.or(is_rest.then(|| "the other texts".to_owned()))];
+            let own = Chosen::read(&a, &fields);
+            let rest = if let [clause] = own.clauses() { clause.others() } else { None };
+
+            // Where the relay chooses the others by their fields, it also names them.
+            let is_named_by_relay = second.is_empty() && !own.clauses().is_empty();
+            let is_rest = b.is_empty() && !is_named_by_relay && (name.is_some() || !second.is_empty());
+            let label = rest.as_ref().filter(|rest| b.is_empty() && rest.label.len() <= LABEL_BYTES_MAX);
+            let label = label.map(|rest| rest.label.clone());
+            let names = [name, other.or(label).or(is_rest.then(|| "the other texts".to_owned()))];
             // The quotes are those of the keyword's own side.
             let counts = model.clone();
             // The other rows have no count that could select them.
-            let others =
-                if let [clause] = Chosen::read(&first, &fields).clauses() { clause.negated() } else { None };
+            let others = match own.clauses() {
+                [clause] => rest.and_then(|rest| rest.condition).or_else(|| clause.negated()),
+                _ => None,
+            };
             let on_word = on_ask.reform(move |(word, side, job): (String, String, Option<JobId>)| {
                 let is_count = side.is_empty() || job.is_some_and(|job| job.to_string() == side);
                 let texts = job

@@ -5,6 +5,8 @@ use crate::page::state::fields::{Value, written};
 use crate::page::state::filter::{all_of, passing};
 use crate::page::state::model::Model;
 use crate::page::state::selection::Chosen;
+use base::ids::DocumentId;
+use std::collections::BTreeSet;
 
 pub struct Narrowed {
     /// The selections that the relay compares.
@@ -63,28 +65,39 @@ pub fn narrowed(model: &Model, sides: [&str; 2], filter: &str) -> Narrowed {
         }
         _ => None,
     };
-    let others = || {
-        let own = a.texts()?;
-        let rest = Value {
-            label: String::new(),
-            condition: if let [clause] = a.clauses() { clause.negated() } else { None },
-            texts: &allowed - &own,
-            rows: 0,
-        };
-        let all: Vec<&Value> = [&rest].into_iter().chain(&limits).collect();
-        let is_short = all.iter().all(|value| value.condition.is_some());
-        if limits.iter().all(|limit| limit.rows > 0) {
-            return is_short.then(|| all_of(&all));
-        }
-        (!rest.texts.is_empty() && (is_short || rest.texts.len() <= LISTED_MAX))
-            .then(|| if is_short { all_of(&all) } else { written(&rest.texts) })
-    };
 
-    let second = if sides[1].is_empty() { others() } else { within(&b, sides[1]) };
+    let second =
+        if sides[1].is_empty() { others_within(&a, &allowed, &limits) } else { within(&b, sides[1]) };
     let (Some(first), Some(second)) = (within(&a, sides[0]), second) else { return ignored() };
     if [&*first, &*second] == sides {
         return unchanged(None);
     }
     let labels: Vec<&str> = limits.iter().map(|limit| &*limit.label).collect();
     Narrowed { sides: [first, second], remark: Some(format!("Only among: {}.", labels.join(", "))) }
+}
+
+/// The selection of the others of `side` among the texts that the `limits` have `allowed`. Like the relay's, they have the fields of `side`.
+fn others_within(side: &Chosen<'_>, allowed: &BTreeSet<DocumentId>, limits: &[Value]) -> Option<String> {
+    let mut rest = Value { texts: allowed - &side.texts()?, ..Value::default() };
+    for clause in side.clauses().iter().filter(|clause| !clause.field.is_table()) {
+        let with_field: BTreeSet<DocumentId> =
+            clause.field.every().iter().flat_map(|value| value.texts.iter().copied()).collect();
+        // A field that only the selected texts have merely marks them.
+        if clause.field.texts() > clause.value.len() {
+            rest.texts = &rest.texts & &with_field;
+        }
+    }
+    if let [clause] = side.clauses() {
+        let is_mark = clause.field.is_table() || clause.field.texts() == clause.value.len();
+        rest.condition =
+            if is_mark { clause.negated() } else { clause.others().and_then(|others| others.condition) };
+    }
+
+    let all: Vec<&Value> = [&rest].into_iter().chain(limits).collect();
+    let is_short = all.iter().all(|value| value.condition.is_some());
+    if limits.iter().all(|limit| limit.rows > 0) {
+        return is_short.then(|| all_of(&all));
+    }
+    (!rest.texts.is_empty() && (is_short || rest.texts.len() <= LISTED_MAX))
+        .then(|| if is_short { all_of(&all) } else { written(&rest.texts) })
 }

@@ -1,12 +1,16 @@
-//! What an answer has guessed, matched and left out, and the word rules that the page has chosen for it.
+//! What an answer has guessed, matched and left out, and the word rules that would suit it better.
 
 use crate::page::browser::address;
 use crate::page::browser::format::{capitalised, count};
+use crate::page::state::controller::use_controller;
 use crate::page::state::languages::Languages;
 use crate::page::state::question::Question;
+use crate::page::state::sentences;
 use crate::page::state::warnings::{Remark, Warnings};
 use crate::page::state::word_rules::{self, use_mode};
 use crate::page::widgets::markup::quoting;
+use catalogue::{Edit, Rights};
+use node::api::Request;
 use words::{Mode, WordOptions};
 use yew::prelude::*;
 
@@ -61,6 +65,7 @@ pub fn Remarks(Props { warnings, asked, has_split_links, on_ask }: &Props) -> Ht
     html! {
         <div id="warnings" aria-live="polite">
             <LanguageRules />
+            <OwnRules />
             if *has_split_links {
                 <LinkRules />
             }
@@ -72,29 +77,62 @@ pub fn Remarks(Props { warnings, asked, has_split_links, on_ask }: &Props) -> Ht
     }
 }
 
-/// Applies the rules of the recognised languages, unless the user or a link has chosen others.
+/// Asks the room to take these rules. The page then follows the room again. `None` if its link may not do that.
+#[hook]
+fn use_setting_for_room() -> Option<Callback<Mode>> {
+    let controller = use_controller();
+    let mode = use_mode();
+    let set = move |rules: Mode| {
+        let mode = mode.clone();
+        controller.spawn(async move |controller| {
+            let request = Request::Edit { edit: Box::new(Edit::SetWordRules(rules)), rights: Rights::All };
+            match controller.change(request).await {
+                Ok(()) => mode.follow_room(),
+                Err(reason) => controller.report(format!("The room keeps its word rules: {reason}")),
+            }
+        });
+    };
+    address::is_for_manager().then(|| set.into())
+}
+
+/// Offers the rules of the recognised languages. A guess must not change the figures of a room by itself.
 #[component]
 fn LanguageRules() -> Html {
     let mode = use_mode();
+    let set_for_room = use_setting_for_room();
     let Languages(languages) = use_context().unwrap_or_default();
     let (wanted, effects) = word_rules::of_languages(&languages);
-    use_effect_with((wanted, languages.is_empty()), {
-        let mode = mode.clone();
-        move |&(wanted, is_unknown)| {
-            if !is_unknown && *mode != wanted && word_rules::are_automatic() {
-                mode.set(wanted);
-            }
-        }
-    });
+    let is_standard = *mode == Mode::Words && mode.of_room == Mode::Words;
+    if effects.is_empty() || !is_standard || address::only_watches() {
+        return Html::default();
+    }
 
-    let is_applied = *mode == wanted && !effects.is_empty();
-    let turn_off = move |_| {
-        address::remember_mode(Mode::Words.as_str());
-        mode.set(Mode::Words);
-    };
+    let label = if set_for_room.is_some() { "Use them in this room" } else { "Use them" };
+    let apply = set_for_room.unwrap_or_else(|| (move |wanted| mode.set(wanted)).into());
     html! {
-        if is_applied {
-            <p id="language-rules" class="quiet">{ effects.join(" ") }{ " " }<button class="link" onclick={turn_off}>{ "Turn off" }</button></p>
+        <p id="language-rules" class="quiet">
+            { "These texts may suit " }{ effects.join(" ") }{ " " }
+            <button class="link" onclick={apply.reform(move |_| wanted)}>{ label }</button>
+        </p>
+    }
+}
+
+/// Says that the figures on show are not those that commands and other members get.
+#[component]
+fn OwnRules() -> Html {
+    let mode = use_mode();
+    let set_for_room = use_setting_for_room();
+    let own = *mode;
+    let of_room = mode.of_room;
+    html! {
+        if own != of_room {
+            <p id="own-rules" class="quiet">
+                { format!("These word rules apply only here. The room has {}. ", sentences::mode(of_room)) }
+                <button id="rules-of-room" class="link" onclick={move |_| mode.follow_room()}>{ "Use the room’s" }</button>
+                if let Some(set) = set_for_room {
+                    { " " }<button id="rules-for-room" class="link" onclick={set.reform(move |_| own)}>{ "Use these for everyone" }</button>
+                }
+            </p>
         }
     }
 }
@@ -107,11 +145,7 @@ fn LinkRules() -> Html {
         return Html::default();
     }
 
-    let keep_links = move |_| {
-        let wanted = mode.toggled(WordOptions::SOCIAL);
-        address::remember_mode(wanted.as_str());
-        mode.set(wanted);
-    };
+    let keep_links = move |_| mode.set(mode.toggled(WordOptions::SOCIAL));
     html! {
         <p id="link-rules" class="quiet">
             { "Links are split into words such as “https”. " }

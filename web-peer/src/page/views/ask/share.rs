@@ -45,7 +45,9 @@ pub fn Share(Props { model, question, mode, settings, answer }: &Props) -> Html 
     if is_pupil || matches!(question, Question::Saved { .. }) {
         return Html::default();
     }
-    let reveals = !matches!(mode.current(), Mode::Words | Mode::Unicode)
+    let is_of_room =
+        mode.is_words() && model.cluster.as_ref().is_some_and(|view| view.word_rules == mode.current());
+    let reveals = !(is_of_room || matches!(mode.current(), Mode::Words | Mode::Unicode))
         || analysis.regex
         || analysis.lemmas.is_some()
         || reveals_texts(model, question, selection.len())

@@ -124,7 +124,7 @@ pub fn Sides(props: &Props) -> Html {
                     <select id="typical" hidden={!has_several} aria-label="The texts to examine" ~value={a.clone()} ref={here}>{ options(a) }</select>
                     <label for="beside">{ "against" }</label>
                     <select key={model.word_lists.len()} id="beside" ~value={b.clone()} ref={there}>
-                        <option value="" selected={b.is_empty()}>{ if has_several { "all other texts" } else { "choose a list" } }</option>
+                        <option value="" selected={b.is_empty()}>{ if has_several { "the other texts" } else { "choose a list" } }</option>
                         { for word_lists::stored(model).map(|[id, name]| html! { <option selected={id == *b} value={id.clone()}>{ format!("List: {name}") }</option> }) }
                         { options(b) }
                     </select>
@@ -260,7 +260,7 @@ fn first_groups(fields: &[Field]) -> Option<(String, String)> {
     Some((one.written(), String::new()))
 }
 
-/// The default reference corpus is all other texts.
+/// The default reference corpus is the other texts.
 fn first_text(texts: &[Rc<Document>]) -> (String, String) {
     (texts.first().map(|text| text.id.to_string()).unwrap_or_default(), String::new())
 }

@@ -50,7 +50,7 @@ pub fn Word(props: &Props) -> Html {
     let rank = use_rank(
         model,
         phrase,
-        options.common.mode,
+        options.common.word_rules(),
         spread.filter(|_| found.is_some_and(|found| found.forms.is_none())),
     );
 

@@ -52,7 +52,7 @@ pub fn WordList(props: &Props) -> Html {
     let waits = use_waits_for_language(fetched.is_some() && prefix.is_empty());
     let answer = fetched.filter(|_| !waits).map(|fetched| fetched.answer::<Answered<FrequencyList>>());
 
-    let mode = options.common.mode;
+    let mode = options.common.word_rules();
     let selected = use_texts(model, texts, revision);
     let job = selected
         .as_deref()
