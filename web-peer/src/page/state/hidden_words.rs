@@ -18,7 +18,7 @@ use yew::prelude::*;
 /// In local storage.
 const KEY: &str = "wordraft hidden words";
 
-const IN_ADDRESS: [&str; 2] = ["hide", "without"];
+const IN_ADDRESS: [&str; 3] = ["hide", "without", "keep"];
 
 thread_local! {
     static REMEMBERED: RefCell<Option<String>> = const { RefCell::new(None) };
@@ -64,14 +64,23 @@ impl Hidden {
     }
 
     pub fn in_address(&self) -> String {
-        parameters(&[(IN_ADDRESS[0], &self.options().stop_words), (IN_ADDRESS[1], &self.own)])
+        parameters(&[
+            (IN_ADDRESS[0], &self.options().stop_words),
+            (IN_ADDRESS[1], &self.own),
+            (IN_ADDRESS[2], &self.kept),
+        ])
     }
 
     /// A link to an answer names what its sender hid.
     pub fn of_address() -> Option<Hidden> {
-        let [lists, own] = settings_of_address(IN_ADDRESS)?;
+        let [lists, own, kept] = settings_of_address(IN_ADDRESS)?;
         let lists = lists.iter().flat_map(|lists| lists.split(',')).map(str::to_owned).collect();
-        Some(Hidden { lists, own: own.unwrap_or_default(), is_automatic: false, kept: String::new() })
+        Some(Hidden {
+            lists,
+            own: own.unwrap_or_default(),
+            is_automatic: false,
+            kept: kept.unwrap_or_default(),
+        })
     }
 
     fn own_words(&self) -> Vec<&str> {
@@ -83,11 +92,10 @@ impl Hidden {
     /// The options of a request that hides these words.
     pub fn options(&self) -> Common {
         let lists: Vec<&str> = self.lists.iter().map(String::as_str).collect();
-        let keep_words = if self.is_automatic { self.kept.clone() } else { String::new() };
         Common {
             stop_words: lists.join(","),
             without: self.own_words().join(","),
-            keep_words,
+            keep_words: self.kept.clone(),
             ..Common::default()
         }
     }

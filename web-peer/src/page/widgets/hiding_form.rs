@@ -36,6 +36,7 @@ pub fn Hiding() -> Html {
         let mut changed = (*hidden).clone();
         let change = change.clone();
         changed.is_automatic = false;
+        changed.kept.clear();
         if !(changed.lists.remove(name) | changed.lists.remove(&list_of(name))) {
             changed.lists.insert(list_of(name));
         }
@@ -71,7 +72,7 @@ pub fn Hiding() -> Html {
             if let Some(description) = hidden.description() {
                 <p class="quiet" role="status">
                     { markup::quoting(&format!("Hidden: {description}. ")) }
-                    if hidden.is_automatic && !hidden.kept.is_empty() {
+                    if !hidden.kept.is_empty() {
                         { "Those that mean something in another of these languages stay visible. " }
                     }
                     <button class="link" onclick={move |_: MouseEvent| change(Hidden::default())}>{ "Show all words" }</button>
