@@ -2,7 +2,7 @@
 //! the page reads it to show the controls, and the number of texts that remain.
 
 use super::dates::{remark, with_order};
-use super::fields::{Field, Value, written};
+use super::fields::{Field, VALUES_MAX, Value, written};
 use base::ids::DocumentId;
 use questions::fields::{FieldName, Scale, compare_codes};
 use questions::selection::{Quoted, split};
@@ -60,7 +60,14 @@ impl<'a> Clause<'a> {
         }
     }
 
-    /// The condition for all other texts, if there is one.
+    /// The texts with the other values of its field. `None` if there are none, or too many to list.
+    pub fn others(&self) -> Option<Value> {
+        let values: Vec<&Value> = self.field.every().iter().filter(|value| !self.admits(value)).collect();
+        let is_complete = self.field.omitted.values == 0 && values.len() <= VALUES_MAX;
+        (is_complete && !values.is_empty() && !self.field.is_table()).then(|| self.field.union(&values))
+    }
+
+    /// The condition for all other texts, also for those without the field, if there is one.
     pub fn negated(&self) -> Option<String> {
         let condition = self.value.condition.as_ref().filter(|_| matches!(self.test, Test::OneOf(_)))?;
         Some(condition.replacen('=', "!=", 1))
@@ -238,6 +245,15 @@ mod tests {
             ["date:dmy>=2024-03", "date:mdy>=2024-02", "date>=2024-03"].map(texts),
             [Some(2), Some(1), None]
         );
+    }
+
+    #[wasm_bindgen_test]
+    fn the_others_of_a_clause_are_the_other_values_of_its_field() {
+        let fields = fields_of_rows("stars", &["1", "2", "4", "5"]);
+        for chosen in ["stars=1|2", "stars<=2"] {
+            let others = read(chosen, &fields).unwrap()[0].others().unwrap();
+            assert_eq!((&*others.label, others.condition.as_deref()), ("4 or 5 (stars)", Some("stars=4|5")));
+        }
     }
 
     #[wasm_bindgen_test]
