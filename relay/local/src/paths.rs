@@ -7,7 +7,7 @@ use search::collation::name_key;
 use std::ffi::OsString;
 use std::io::{self, Read as _};
 use std::path::{Component, Path, PathBuf};
-use texts::{is_system_file, remove_clutter};
+use texts::{DELTA_HINT, delta_table, is_system_file, remove_clutter};
 
 /// The pattern for a whole folder.
 const ALL: &str = "**/*";
@@ -77,6 +77,11 @@ pub fn expand(paths: Vec<PathBuf>, system: &impl FileSystem) -> Result<(Vec<Path
             (Some(true), _) => {
                 let all = matching(system, &path, ALL)?;
                 let mut named: Vec<_> = all.into_iter().map(|file| (decoded(&file), file)).collect();
+                if let Some(table) = named.iter().find_map(|(name, _)| delta_table(name)) {
+                    let table = if table.is_empty() { "." } else { table };
+                    let message = format!("{table} is a Delta Lake table, which is not supported");
+                    return Err(Error::new(ErrorKind::Invalid, message, DELTA_HINT));
+                }
                 let skipped =
                     remove_clutter(&mut named, |(name, _)| name, &mut |name| system.read(Path::new(name)));
                 notes.extend(skipped.into_iter().map(Note::Other));

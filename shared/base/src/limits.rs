@@ -711,6 +711,9 @@ pub const HEADER_TIME_MAX: Duration = Duration::from_secs(10);
 /// How long the body of a rejected upload is drained, so that the client can read the error.
 pub const LINGER_TIME_MAX: Duration = Duration::from_secs(5);
 
+/// The name of a field. A survey's headers are whole questions.
+pub const FIELD_NAME_BYTES_MAX: usize = 1024;
+
 /// The value of a text's field.
 pub const FIELD_VALUE_BYTES_MAX: usize = 256;
 

@@ -59,7 +59,7 @@ pub const AUTHOR: &str = "author";
 pub const FOLDER: &str = "the project's folder";
 
 /// The fields of one text.
-pub const FIELDS_MAX: usize = 32;
+pub const FIELDS_MAX: usize = 256;
 
 /// The rounds of one room.
 pub const ROUNDS_MAX: u32 = 200;

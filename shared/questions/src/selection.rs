@@ -9,7 +9,7 @@ pub(crate) mod room;
 mod span;
 
 pub use condition::{Condition, has_condition};
-pub use quoted::{Quoted, equality, quoted_equality, split};
+pub use quoted::{Quoted, comparison, equality, quoted_equality, split};
 pub use room::RoomFields;
 
 use serde::{Deserialize, Serialize};

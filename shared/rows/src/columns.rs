@@ -4,7 +4,7 @@ use crate::varint::{Reader, Writer};
 use crate::{Column, Malformed, Original, Overridden, Values};
 use base::ids::{DocumentId, Hash};
 use base::time::Time;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Columns {
@@ -159,8 +159,9 @@ impl Columns {
     /// Gives the cells other headers, and drops those that get none. The digests then have no trace of these either.
     pub fn rename_cells(&mut self, rename: impl Fn(&str) -> Option<String>) {
         let mut kept: Vec<(String, Column)> = Vec::new();
+        let mut taken = BTreeSet::new();
         for (header, column) in std::mem::take(&mut self.cells) {
-            let new = rename(&header).filter(|new| kept.iter().all(|(known, _)| known != new));
+            let new = rename(&header).filter(|new| taken.insert(new.clone()));
             if new.as_ref() != Some(&header) {
                 let change = |value: &str| {
                     let digest = new.as_ref().map_or(0, |new| Digest::of_cell(new, value));

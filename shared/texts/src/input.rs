@@ -25,6 +25,6 @@ pub use fraction::Fraction;
 pub use kind::{HEAD_BYTES, Kind, has_extension};
 pub use labels::Labels;
 pub use refusal::Refusal;
-pub use remark::{Remark, Speech};
+pub use remark::{Leftover, Leftovers, Remark, Speech};
 pub use share::Share;
 pub use sink::{Container, DownloadedText, HandIn, Metadata, RowGroup, TextSink};

@@ -1,7 +1,7 @@
 //! The protocol between the page and the worker that reads and writes files.
 
 use crate::import::Group;
-use node::state_machine::{FIELD_NAME_BYTES_MAX, Job};
+use node::state_machine::Job;
 use serde::{Deserialize, Serialize};
 use tables::{Cell, Format, Sheet};
 use uploads::{Extracted, Part};
@@ -121,20 +121,4 @@ pub struct Choice {
     /// The name of a `texts::Genre`.
     #[serde(default)]
     pub genre: Option<String>,
-}
-
-/// A header as the name of a field. A survey's headers are whole questions.
-pub fn field_name(header: &str) -> String {
-    let name =
-        header.replace(['=', '<', '>', '!', '&', ','], " ").split_whitespace().collect::<Vec<_>>().join(" ");
-    if name.len() <= FIELD_NAME_BYTES_MAX {
-        return name;
-    }
-    // The questions of a grid differ only at their ends.
-    let half = (FIELD_NAME_BYTES_MAX - "…".len()) / 2;
-    format!(
-        "{}…{}",
-        &name[..name.floor_char_boundary(half)],
-        &name[name.ceil_char_boundary(name.len() - half)..]
-    )
 }

@@ -1,6 +1,6 @@
 //! Reads a table as the user has chosen.
 
-use bridge::files::{Choice, field_name};
+use bridge::files::Choice;
 use texts::{Encoding, Extraction, Genre, Options, Remark, TextColumn};
 
 /// A smaller file is previewed with all its rows, since it may be a table of fields.
@@ -33,9 +33,9 @@ pub fn field_of(choice: &Choice, header: &str) -> Option<String> {
     // A group's headers have single spaces in place of line breaks and the like.
     let is_spaced_alike = |name: &str| name.split_whitespace().eq(header.split_whitespace());
 
-    let is_left_out = choice.left_out.iter().any(|path| is_this(path) || is_spaced_alike(path));
-    let is_allowed = choice.only.as_ref().is_none_or(|only| only.iter().any(|name| is_spaced_alike(name)));
-    (is_allowed && !is_left_out).then(|| field_name(header))
+    let is_among = |paths: &Vec<String>| paths.iter().any(|path| is_this(path) || is_spaced_alike(path));
+    let is_wanted = choice.only.as_ref().is_none_or(is_among) && !is_among(&choice.left_out);
+    is_wanted.then(|| header.to_owned())
 }
 
 /// Whether a file is large, and has a name that only tables have.

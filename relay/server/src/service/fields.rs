@@ -190,7 +190,7 @@ mod tests {
         );
         assert_eq!(unknown.unwrap_err().message, "2 texts were not found: \"play\", \"poem\"");
         assert_eq!(
-            resolve_among(&texts, &AllFields::new(), vec![field("novel", "a=b")]).unwrap_err().code,
+            resolve_among(&texts, &AllFields::new(), vec![field("novel", "a\tb")]).unwrap_err().code,
             ErrorCode::BadRequest
         );
     }

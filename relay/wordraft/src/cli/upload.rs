@@ -9,6 +9,7 @@ use futures_util::StreamExt as _;
 use indicatif::ProgressBar;
 use local::Input;
 use std::cell::{Cell, OnceCell};
+use std::collections::BTreeSet;
 use std::io::Read;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -79,17 +80,7 @@ pub async fn all(
         let taken = match added {
             Ok(Sent::Added(added)) => {
                 unsent.refused.extend(added.refused.iter().cloned());
-                let texts = if added.documents.is_empty() {
-                    std::slice::from_ref(&added.first)
-                } else {
-                    &added.documents
-                };
-                remarks.extend(
-                    texts
-                        .iter()
-                        .filter(|text| text.document.encoding_guessed || !text.notes.is_empty())
-                        .cloned(),
-                );
+                remarks.extend(Remarks::on(&added));
                 stored(*added)
             }
             Ok(Sent::Unreadable(file)) => {
@@ -108,14 +99,39 @@ pub async fn all(
     }
 
     bar.finish_and_clear();
-    remarks.iter().for_each(remark);
+    remarks.iter().for_each(Remarks::print);
     failure.get().cloned().map_or(Ok(unsent), Err)
 }
 
-/// Says what was guessed or left out.
-pub fn remark(AddedDocument { document, notes, .. }: &AddedDocument) {
-    let guess = document.encoding.as_deref().filter(|_| document.encoding_guessed);
-    remark_on(&document.name, guess, notes);
+/// What was guessed or left out in one text or table.
+pub struct Remarks {
+    name: String,
+    guessed_encoding: Option<String>,
+    notes: Vec<String>,
+}
+
+impl Remarks {
+    /// The rows of a table share its encoding, and the first has its notes, so they are reported once under the table's name.
+    pub fn on(file: &AddedFile) -> Vec<Remarks> {
+        let texts =
+            if file.documents.is_empty() { std::slice::from_ref(&file.first) } else { &file.documents };
+        let mut tables = BTreeSet::new();
+        let mut all = Vec::new();
+        for AddedDocument { document, notes, .. } in texts {
+            let is_first = document.table.as_ref().is_none_or(|table| tables.insert(table));
+            let guessed_encoding =
+                document.encoding.as_ref().filter(|_| document.encoding_guessed && is_first).cloned();
+            if guessed_encoding.is_some() || !notes.is_empty() {
+                let name = document.table.as_ref().unwrap_or(&document.name).clone();
+                all.push(Remarks { name, guessed_encoding, notes: notes.clone() });
+            }
+        }
+        all
+    }
+
+    pub fn print(&self) {
+        remark_on(&self.name, self.guessed_encoding.as_deref(), &self.notes);
+    }
 }
 
 pub async fn one(

@@ -157,7 +157,9 @@ async fn each_row_of_a_table_may_be_a_text_of_its_own() {
     let added = wordraft(&add, b"").await;
     assert_eq!(added.code, Some(0), "{}", added.stderr);
     assert_eq!(added.stdout.iter().filter(|byte| **byte == b'\n').count(), 300);
-    assert!(added.stderr.contains("the column \"remark\" was left out of the fields"), "{}", added.stderr);
+    let note =
+        added.stderr.lines().find(|line| line.contains("left out of the fields: 43 values of \"remark\""));
+    assert!(note.is_some_and(|note| note.contains("letters.csv")), "{}", added.stderr);
     let by_year = ["dispersion", "ship", "--by", "year", "--relay", &link];
     let by_year = String::from_utf8(wordraft(&by_year, b"").await.stdout).unwrap();
     assert!(by_year.contains("1902     100    400   100      250,000"), "{by_year}");
@@ -169,16 +171,36 @@ async fn each_row_of_a_table_may_be_a_text_of_its_own() {
     let texts = added["documents"].as_array().unwrap();
     assert_eq!((&texts[0]["name"], &texts[0]["fields"]["poet"]), (&json!("The Tyger"), &json!("Blake")));
     assert_eq!(texts[1]["name"], "poems.csv, row 3");
-    let wide: String = (0..40).map(|column| format!(",c{column}")).collect();
-    let wide = format!("text{wide}\nword{wide}\n");
-    let wide = post("documents?name=wide.csv&column=text&rows=true", &wide).await.ok().json();
-    let note = "a text has at most 32 fields; these columns were left out: \"c32\", \"c33\", \"c34\", \"c35\", \"c36\" and 3 more";
-    assert_eq!(
-        (&wide["notes"], wide["fields"].as_object().map(|fields| fields.len())),
-        (&json!([note]), Some(32))
-    );
+    let wide = |columns: usize| {
+        let cells: String = (0..columns).map(|column| format!(",c{column}")).collect();
+        format!("text{cells}\nword{cells}\n")
+    };
+    let path = "documents?name=wide.csv&column=text&rows=true";
+    assert_eq!(post(path, &wide(257)).await.status, 413);
+    let widest = post(path, &wide(256)).await.ok().json();
+    assert_eq!(widest["fields"].as_object().map(|fields| fields.len()), Some(256));
     for (wrong, status) in [("rows=true", 400), ("rows=true&column=verse", 415)] {
         assert_eq!(post(&format!("documents?name=poems.csv&{wrong}"), poems).await.status, status, "{wrong}");
+    }
+}
+
+#[tokio::test]
+async fn a_survey_is_selected_by_its_questions_and_warns_once() {
+    let folder = tempfile::tempdir().unwrap();
+    let table = folder.path().join("survey.csv");
+    let rows = b"5,the caf\xE9 was tr\xE8s calm\n1,the caf\xE9 was ferm\xE9\n".repeat(20);
+    std::fs::write(&table, [&b"\"Food & drink (1=bad, 5=good)\",text\n"[..], &rows].concat()).unwrap();
+    let relay = TestRelay::start(1).await;
+    let link = relay.link();
+    let file = [table.to_str().unwrap(), "--column", "text", "--rows"];
+
+    let added = wordraft(&[&["documents", "add", "--relay", &link][..], &file].concat(), b"").await;
+    let guesses: Vec<&str> = added.stderr.lines().filter(|line| line.contains("is a guess")).collect();
+    assert!(matches!(guesses[..], [guess] if guess.contains("survey.csv")), "{}", added.stderr);
+
+    let count = ["count", "--json", "--documents", "\"Food & drink (1=bad, 5=good)\">=3"];
+    for place in [[&["--local"][..], &file].concat(), vec!["--relay", &link]] {
+        assert_eq!(wordraft(&[&count[..], &place].concat(), b"").await.json()["total"], 100, "{place:?}");
     }
 }
 

@@ -166,7 +166,7 @@ async fn stored_texts_are_described_read_counted_and_deleted_by_their_names_and_
         (asked.code, String::from_utf8(asked.stdout).unwrap() + &asked.stderr)
     };
     let [novels, news] = ["novels", "news"].map(|name| folder.path().join(name).display().to_string());
-    let (code, refused) = ask(&["documents", "add", &news, "--field", "a,b=3"]).await;
+    let (code, refused) = ask(&["documents", "add", &news, "--field", "a\tb=3"]).await;
     assert!(code == Some(2) && refused.contains("cannot be the name of a field"), "{refused}");
     assert!(ask(&["documents", "ls"]).await.1.starts_with("No texts are stored"), "nothing was sent");
 

@@ -170,7 +170,7 @@ fn a_field_that_is_typed_during_a_replacement_makes_it_conflict() {
 #[test]
 fn fields_beyond_the_limit_stay_with_the_earlier_version() {
     let mut room = Room::new();
-    let full: Values = (0..FIELDS_MAX).map(|number| (format!("f{number:02}"), "x".to_owned())).collect();
+    let full: Values = (0..FIELDS_MAX).map(|number| (format!("f{number:03}"), "x".to_owned())).collect();
     room.upload("a.txt", "one", BY_NAME, Origin::Typed.of(full));
     let report = room.upload("a.txt", "two", BY_NAME, typed(&[("new", "y")]));
     assert_eq!(report.fields_left_behind, [format!("f{}", FIELDS_MAX - 1)]);

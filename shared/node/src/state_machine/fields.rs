@@ -10,7 +10,7 @@ use words::lowercase_of;
 
 /// The maximum number of fields per text.
 pub const FIELDS_MAX: usize = catalogue::FIELDS_MAX;
-pub const FIELD_NAME_BYTES_MAX: usize = 64;
+pub const FIELD_NAME_BYTES_MAX: usize = base::limits::FIELD_NAME_BYTES_MAX;
 pub const FIELD_VALUE_BYTES_MAX: usize = base::limits::FIELD_VALUE_BYTES_MAX;
 
 /// One text's fields, by name.
@@ -86,11 +86,9 @@ pub fn check_fields(fields: &TextFields) -> Result<(), String> {
         return Err(format!("a text has at most {FIELDS_MAX} fields: leave some out"));
     }
     for (name, value) in fields {
-        // These characters are operators and separators in conditions.
-        let is_name = |c: char| !c.is_control() && !"=<>!&,".contains(c);
-        if name.trim().is_empty() || name.trim() != name || !name.chars().all(is_name) {
+        if name.trim().is_empty() || name.trim() != name || name.chars().any(char::is_control) {
             return Err(format!(
-                "\"{}\" cannot be the name of a field: it takes letters, digits, spaces and most signs, but none of = < > ! & and commas",
+                "\"{}\" cannot be the name of a field: write one line of text, without spaces around it",
                 name.escape_debug()
             ));
         }

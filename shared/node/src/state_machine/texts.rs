@@ -2,7 +2,7 @@
 
 use super::apply::{Change, Results, StateMachine};
 use super::command::{Outcome, Rejection};
-use super::fields::{TextFields, check_fields, check_name, merge_fields};
+use super::fields::{TextFields, check_name, merge_fields};
 use super::state::{Author, Document};
 use crate::block::BlockRef;
 use crate::state_machine::{NewText, Uploaded};
@@ -270,7 +270,7 @@ impl StateMachine {
             Step::Describe { fields, .. } => {
                 let values = fields.iter().filter(|(_, field)| !field.is_cleared());
                 let values = values.map(|(name, field)| (name.clone(), field.value.clone()));
-                check_fields(&map_of(values)).map_err(Rejection::Invalid)?;
+                self.rules().check_fields(&map_of(values)).map_err(Rejection::Invalid)?;
                 self.sums.check_room()
             }
             Step::Rename { name, .. } => check_name(name).map_err(Rejection::Invalid),
@@ -302,7 +302,7 @@ impl StateMachine {
                 self.state.catalogue.row_edits.get(id).map(|edit| edit.fields.clone()).unwrap_or_default();
             merge_fields(&mut typed, set);
             typed.retain(|name, _| catalogue::migrate::is_own_field(name));
-            check_fields(&typed).map_err(Rejection::Invalid)?;
+            self.rules().check_fields(&typed).map_err(Rejection::Invalid)?;
             rows.push((*id, typed));
         }
         texts.retain(|id, _| self.state.documents.contains_key(id));
@@ -319,7 +319,7 @@ impl StateMachine {
             if is_recorded(self, *id, set) {
                 limited.retain(|name, _| !catalogue::migrate::is_derived(name));
             }
-            check_fields(&limited).map_err(Rejection::Invalid)?;
+            self.rules().check_fields(&limited).map_err(Rejection::Invalid)?;
             changed.push((*id, fields));
         }
 

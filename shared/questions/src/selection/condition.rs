@@ -2,7 +2,7 @@
 
 use super::RoomFields;
 use super::comparison::{Comparison, Relation, Truth, Value};
-use super::quoted::{Quoted, SIGNS, split};
+use super::quoted::{Quoted, SIGNS, operator_at, split};
 use crate::fields::{FieldName, normalised, value_of};
 use crate::{Error, ErrorKind};
 use std::collections::BTreeMap;
@@ -62,7 +62,7 @@ impl Condition {
     }
 
     fn read(text: &str) -> Option<Condition> {
-        let (name, rest) = text.split_at(text.find(SIGNS)?);
+        let (name, rest) = text.split_at(operator_at(text)?);
         let operator = OPERATORS.into_iter().find(|operator| rest.starts_with(operator.sign))?;
         if name.trim().is_empty() {
             return None;
@@ -412,6 +412,19 @@ mod tests {
         check(r#""date" != "a" | "b""#, "a|b|c", "--x", "");
         let texts = [r#""a""#, "a"].map(|value| Fields::from([(r#""by""#.into(), value.into())]));
         assert_eq!(outcome(r#""by"="a""#, &texts).unwrap().0, "x-");
+    }
+
+    #[test]
+    fn any_header_can_be_selected() {
+        for name in ["Overall, how was it?", "Food & drink", "Rating (1=bad, 5=good)", "Wait > 5 \"min\"!"] {
+            let texts = ["1", "5"].map(|value| Fields::from([(name.into(), value.into())]));
+            assert_eq!(outcome(&equality(name, &["5"]), &texts).unwrap().0, "-x", "{name}");
+            assert_eq!(
+                outcome(&crate::selection::comparison(name, "<=", "3"), &texts).unwrap().0,
+                "x-",
+                "{name}"
+            );
+        }
     }
 
     const VALUE: &str = "|[0-9]{1,4}|[0-9][.][0-9]{1,2}([.][0-9])?|20[0-9]{2}(-0[1-9](-[0-3][0-9](T1[0-9]:00:00([.]5)?Z?)?)?)?|\

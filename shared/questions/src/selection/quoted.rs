@@ -61,6 +61,32 @@ impl<'a> Quoted<'a> {
     }
 }
 
+/// The position of a condition's operator. A name in quotes may have such signs too.
+pub(super) fn operator_at(condition: &str) -> Option<usize> {
+    let mut rest = condition;
+    if Quoted::read(condition).is_some() {
+        take_string(&mut rest);
+    }
+    Some(condition.len() - rest.len() + rest.find(SIGNS)?)
+}
+
+fn is_plain_name(name: &str) -> bool {
+    !name.contains(SIGNS) && !name.contains([',', '&'])
+}
+
+fn quoted(text: &str) -> String {
+    format!("\"{}\"", text.replace('"', "\"\""))
+}
+
+/// Writes the condition that compares a field with a bound, with quotes if its name needs them.
+pub fn comparison(name: &str, sign: &str, bound: &str) -> String {
+    if is_plain_name(name) {
+        format!("{name}{sign}{bound}")
+    } else {
+        format!("{}{sign}{}", quoted(name), quoted(bound))
+    }
+}
+
 /// Splits at a comma or an ampersand, unless it is in a quoted condition.
 pub fn split(selection: &str, separator: char) -> Vec<&str> {
     let mut pieces = Vec::new();
@@ -84,7 +110,7 @@ pub fn split(selection: &str, separator: char) -> Vec<&str> {
 pub fn equality(name: &str, values: &[&str]) -> String {
     let is_plain =
         |value: &&str| !(value.contains([',', '|']) || value.contains('&') && value.contains(SIGNS));
-    if values.iter().all(is_plain) {
+    if is_plain_name(name) && values.iter().all(is_plain) {
         format!("{name}={}", values.join("|"))
     } else {
         quoted_equality(name, values)
@@ -93,7 +119,6 @@ pub fn equality(name: &str, values: &[&str]) -> String {
 
 /// The same with quotes in any case.
 pub fn quoted_equality(name: &str, values: &[&str]) -> String {
-    let quoted = |text: &str| format!("\"{}\"", text.replace('"', "\"\""));
     let values: Vec<String> = values.iter().map(|value| quoted(value)).collect();
     format!("{}={}", quoted(name), values.join("|"))
 }

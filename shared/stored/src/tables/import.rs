@@ -85,7 +85,7 @@ pub struct Import<C: Cluster> {
     writer: Writer<C>,
     pairing: Pairing,
     fitting: Fitting,
-    /// The new groups. Their columns are stored last, since a later row can decide that one of them is left out.
+    /// The new groups. Their columns are stored last, since only the whole file shows which typed fields its rows inherit.
     columns: Vec<Columns>,
     texts: Vec<Range<u32>>,
     column_bytes: usize,
@@ -230,7 +230,7 @@ impl<C: Cluster> Import<C> {
     /// Takes the next rows of the file. `text_columns` are all that have had texts so far.
     pub async fn take(&mut self, mut group: NewGroup, text_columns: Vec<String>) -> ServiceResult<()> {
         self.new.text_columns = text_columns;
-        self.fitting.check(&mut group.columns);
+        self.fitting.check(&mut group.columns)?;
         let Some(NewGroup { texts, columns }) = self.pairing.take(group).map_err(malformed)? else {
             return self.keep_alive().await;
         };
@@ -251,7 +251,7 @@ impl<C: Cluster> Import<C> {
 
     /// Commits the table, unless it may be a version of a stored one and the client wants to be asked.
     pub async fn finish(mut self, origin: Origin) -> ServiceResult<Result<Imported, Doubt>> {
-        let mut notes = std::mem::take(&mut self.fitting).finish(self.columns.iter_mut());
+        let mut notes = Vec::from_iter(self.fitting.note());
         let columns: Vec<Arc<Columns>> = self.columns.drain(..).map(Arc::new).collect();
         let texts = std::mem::take(&mut self.texts);
         let is_repeated = self.base.is_some() && matches!(self.new.intent(), Some(Intent::Add(_)));

@@ -3,7 +3,7 @@
 mod data_sets;
 mod submissions;
 
-pub use data_sets::partition_fields;
+pub use data_sets::{DELTA_HINT, delta_table, partition_fields};
 
 use data_sets::DataSets;
 use std::collections::BTreeSet;
@@ -242,6 +242,16 @@ mod tests {
 
         let essays = ["README.md", "_draft.txt", "part-1.txt", "state.json", "tables/a.parquet"];
         assert_eq!(kept(&essays), essays);
+    }
+
+    #[test]
+    fn a_delta_lake_table_is_refused_by_name() {
+        assert_eq!(delta_table("data/posts/_delta_log/0.json"), Some("data/posts"));
+        assert_eq!(delta_table("data/my_delta_log/0.json"), None);
+
+        let zip = crate::testing::zip_of(&[("t/part-00000.csv", "text\nold"), ("t/_delta_log/0.json", "{}")]);
+        let refusal = crate::testing::collect("t.zip", &zip, Default::default()).err().unwrap();
+        assert!(refusal.to_string().contains("Delta Lake"), "{refusal}");
     }
 
     #[test]

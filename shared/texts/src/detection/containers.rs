@@ -87,6 +87,7 @@ impl Reader<'_> {
 
     fn archive(&mut self, name: &str, mut package: Package) -> Result<(), Refusal> {
         let names: Vec<String> = package.names().map(str::to_owned).collect();
+        names.iter().try_for_each(|name| refuse_delta_log(name))?;
         let mut entries: Vec<(usize, &str)> = names.iter().map(String::as_str).enumerate().collect();
         crate::detection::clutter::remove_page_parts(&mut entries, |(_, name)| name);
         let skipped = clutter::remove_clutter(&mut entries, |(_, name)| name, &mut |name| {
@@ -140,6 +141,7 @@ impl Reader<'_> {
             names.observe(&entry.path_bytes());
             let path = names.decode(&entry.path_bytes());
             let inner = path.trim_start_matches("./");
+            refuse_delta_log(inner)?;
             if !is_user_file(inner) || pages.is_part(inner) || clutter::is_marker(inner) {
                 continue;
             }
@@ -189,6 +191,15 @@ impl Reader<'_> {
             Err(refusal) => Ok(self.texts.refused(name, refusal)?),
             Ok(()) => Ok(()),
         }
+    }
+}
+
+fn refuse_delta_log(entry: &str) -> Result<(), Refusal> {
+    match clutter::delta_table(entry) {
+        Some(_) => {
+            Err(Refusal::Unread { what: "an archive of a Delta Lake table", hint: clutter::DELTA_HINT })
+        }
+        None => Ok(()),
     }
 }
 

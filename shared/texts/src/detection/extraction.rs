@@ -180,6 +180,7 @@ impl Extraction {
             workers: Workers::NONE,
             memory_max: self.memory_max,
             share: Share::ALL,
+            read_html: crate::readers::html::visible_text,
         }
     }
 }

@@ -18,5 +18,22 @@ pub fn resolve_entity(name: &str) -> Option<char> {
         },
         None => NAMED_ENTITIES.get(name)?.0,
     };
-    char::from_u32(number).filter(|letter| *letter != '\0')
+    char::from_u32(number).filter(|letter| *letter != '\0').map(as_windows_1252)
+}
+
+/// What windows-1252 has in place of the control characters 0x80 to 0x9F. Five of them stand for themselves.
+const WINDOWS_SIGNS: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ";
+
+/// Takes a control character for the sign that Windows writes with its number, as browsers do.
+pub fn as_windows_1252(letter: char) -> char {
+    match letter {
+        '\u{80}'..='\u{9F}' => WINDOWS_SIGNS.chars().nth(letter as usize - 0x80).unwrap_or(letter),
+        _ => letter,
+    }
+}
+
+/// The byte that stands for a character in Latin-1 or in windows-1252.
+pub fn western_byte(letter: char) -> Option<u8> {
+    let among_signs = || Some(0x80 + WINDOWS_SIGNS.chars().position(|sign| sign == letter)? as u8);
+    u8::try_from(letter).ok().or_else(among_signs)
 }

@@ -185,6 +185,23 @@ pub enum Remark {
         /// The number of cells.
         count: usize,
     },
+    /// Cells have what other programs leave in them, such as escapes and garbled letters.
+    #[error("{}", .0.iter().map(Leftovers::to_string).collect::<Vec<_>>().join("; "))]
+    Leftovers(Vec<Leftovers>),
+    /// Columns have the same header, so the later ones are fields with a number.
+    #[error("several columns have the same header, so the later ones are the fields {names}")]
+    SameHeaders {
+        /// The first of those fields.
+        names: String,
+    },
+    /// Quoted cells have lines that look like rows of the table.
+    #[error("{} a quoted cell whose lines look like rows, the first being row {first}; they are read as one text. If they are rows, remove the quote at the start of that cell", counted(*count, "row has", "rows have"))]
+    SwallowedRows {
+        /// The number of rows with such a cell.
+        count: usize,
+        /// The first of them, counted from 1 without blank lines.
+        first: usize,
+    },
     /// JSON had each byte of UTF-8 as a character, as Facebook writes it.
     #[error("its accents and emoji were encoded twice, and have been repaired")]
     Repaired,
@@ -280,6 +297,46 @@ impl Remark {
     /// The labels that were left out of the text, if this remark says that it is a transcript.
     pub fn labels(&self) -> Option<&Labels> {
         if let Remark::Speech(speech) = self { Some(&speech.labels) } else { None }
+    }
+}
+
+/// Something in a cell that nobody has written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Leftover {
+    /// An error such as `#N/A`, or a sign for a missing value such as R's `NA`. The cell is read as empty.
+    Missing,
+    /// R's `<U+2019>`, or Python's `b'caf\xc3\xa9'`. It is decoded.
+    Escape,
+    /// `\n` or `\u00e9`. It stays, since code and formulas have the same.
+    Backslash,
+    /// `cafÃ©`, or a control character in place of an apostrophe. It is repaired.
+    Garbled,
+    /// The replacement character, which stands for a letter that was lost.
+    Lost,
+}
+
+/// The cells of a file that have one kind of leftover.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Leftovers {
+    /// What they have.
+    pub kind: Leftover,
+    /// Their number.
+    pub cells: usize,
+    /// A piece of the first.
+    pub example: String,
+}
+
+impl std::fmt::Display for Leftovers {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (what, outcome) = match self.kind {
+            Leftover::Missing => ("errors or missing values", "are left out"),
+            Leftover::Escape => ("escapes", "were decoded"),
+            Leftover::Backslash => ("backslash escapes", "are counted as they are written"),
+            Leftover::Garbled => ("garbled letters", "were repaired"),
+            Leftover::Lost => ("damaged letters", "cannot be repaired"),
+        };
+        let cells = counted(self.cells, "cell", "cells");
+        write!(f, "{what} in {cells}, such as \"{}\", {outcome}", self.example)
     }
 }
 

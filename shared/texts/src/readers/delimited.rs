@@ -8,6 +8,7 @@ pub use separator::CellSeparator;
 
 use crate::input::refusal::unwrapped;
 use crate::input::{Refusal, Remark};
+use crate::records::header::Header;
 use crate::records::{BLOCK_BYTES, Name, Records};
 use base::limits;
 use dialect::{ONE_COLUMN, Row, is_line_end};
@@ -61,12 +62,17 @@ struct Tallies {
     rows: usize,
     ragged: Tally,
     stray_quotes: Tally,
+    swallowing: Tally,
 }
 
 impl Tallies {
     /// Adds those of the rows that follow.
     fn append(&mut self, next: Tallies) {
-        for (tally, more) in [(&mut self.ragged, next.ragged), (&mut self.stray_quotes, next.stray_quotes)] {
+        for (tally, more) in [
+            (&mut self.ragged, next.ragged),
+            (&mut self.stray_quotes, next.stray_quotes),
+            (&mut self.swallowing, next.swallowing),
+        ] {
             if let Some((count, first)) = more.0 {
                 tally.0.get_or_insert((0, self.rows + first)).0 += count;
             }
@@ -78,6 +84,8 @@ impl Tallies {
 struct Table<'a, 'b> {
     records: &'a mut Records<'b>,
     guess: &'a Guess,
+    /// In files that were joined, it is that of the current one.
+    header: Arc<Header>,
     /// Whether a row has followed the header.
     has_other_rows: bool,
     tallies: Tallies,
@@ -92,10 +100,12 @@ pub fn read(mut text: impl Read, records: &mut Records<'_>) -> Result<(), Refusa
     let is_whole = fill(&mut sample, &mut text, SAMPLE_BYTES)?;
     let guess = Arc::new(Guess::of(&sample, is_whole, records.wanted));
     if !guess.header.announce(records) {
-        return Ok(());
+        return refuse_quoted_rows(&guess.header, records.wanted);
     }
     let mut text = sample[declaration(&sample).map_or(0, |(bytes, _)| bytes)..].chain(text);
-    let mut table = Table { records, guess: &guess, has_other_rows: false, tallies: Tallies::default() };
+    let header = Arc::new(guess.header.clone());
+    let mut table =
+        Table { records, guess: &guess, header, has_other_rows: false, tallies: Tallies::default() };
     loop {
         // An unfinished row is split again, so the buffer grows geometrically.
         let more =
@@ -115,11 +125,19 @@ pub fn read(mut text: impl Read, records: &mut Records<'_>) -> Result<(), Refusa
             ));
         }
         if table.has_other_rows && buffer.len() < BLOCK_BYTES {
-            let (dialect, guess) = (guess.dialect, guess.clone());
+            let (dialect, guess, header) = (guess.dialect, guess.clone(), table.header.clone());
             let parse = move |block: &[u8], records: &mut Records<'_>| {
-                let mut table =
-                    Table { records, guess: &guess, has_other_rows: true, tallies: Tallies::default() };
-                (table.rows(block, false).ok()? == block.len()).then_some(table.tallies)
+                let mut table = Table {
+                    records,
+                    guess: &guess,
+                    header: header.clone(),
+                    has_other_rows: true,
+                    tallies: Tallies::default(),
+                };
+                let is_whole = table.rows(block, false).ok()? == block.len();
+
+                // The later blocks depend on a new header, so the reading thread has to meet it.
+                (is_whole && Arc::ptr_eq(&table.header, &header)).then_some(table.tallies)
             };
             let take = |tallies| table.tallies.append(tallies);
             let failure = table.records.read_blocks(
@@ -133,32 +151,68 @@ pub fn read(mut text: impl Read, records: &mut Records<'_>) -> Result<(), Refusa
     }
 }
 
+/// Excel saves a table like this if it has taken all of each row for one cell.
+fn refuse_quoted_rows(header: &Header, wanted: Option<&Name>) -> Result<(), Refusal> {
+    let mut names = header.names.iter().filter(|name| !name.is_empty());
+    let (Some(only), None) = (names.next(), names.next()) else { return Ok(()) };
+    let inner = Guess::of(only.as_bytes(), true, wanted);
+    if !inner.has_column || inner.width() < 2 {
+        return Ok(());
+    }
+    Err(Refusal::Unread {
+        what: "a table that has each whole row in quotes, as one cell",
+        hint: "use the original file, or split its first column in a spreadsheet (Data, Text to Columns) and save it again",
+    })
+}
+
 impl Table<'_, '_> {
     /// Passes on the complete rows, and returns their length.
     fn rows(&mut self, text: &[u8], is_end: bool) -> Result<usize, Refusal> {
         let mut done = 0;
-        for row in self.guess.dialect.rows(text, is_end, Some(self.guess.width())) {
+        while let Some(row) =
+            self.guess.dialect.rows(&text[done..], is_end, Some(self.header.names.len())).next()
+        {
             done += row.bytes;
             self.row(row)?;
         }
         Ok(done + text[done..].iter().take_while(|byte| is_line_end(byte)).count())
     }
 
-    fn row(&mut self, Row { mut cells, has_stray_quote, .. }: Row<'_>) -> Result<(), Refusal> {
-        let (Guess { dialect, header, .. }, Tallies { rows, ragged, stray_quotes }) =
+    fn row(&mut self, row: Row<'_>) -> Result<(), Refusal> {
+        let (Guess { dialect, .. }, Tallies { rows, ragged, stray_quotes, swallowing }) =
             (self.guess, &mut self.tallies);
-        let width = header.names.len();
+        let width = self.header.names.len();
         *rows += 1;
+        if row.quoted_cells > 0 && row.cells.len() == width && dialect.swallows_rows(&row) {
+            swallowing.add(*rows);
+        }
+        let Row { mut cells, has_stray_quote, placeholders, .. } = row;
+
         // In files that were joined, the header returns only after other rows.
-        let is_like_header = header.is_repeated_by(&cells);
-        let is_header = if self.has_other_rows { is_like_header } else { *rows <= header.body };
+        let is_like_header = self.header.is_repeated_by(&cells);
+        let is_header = if self.has_other_rows { is_like_header } else { *rows <= self.header.body };
         if is_header || fits(&cells, 0) && width > 1 {
             return Ok(());
         }
+        if let Some(other) = self.header.replaced_by(&cells, self.records.wanted) {
+            self.records.columns(&other.names, &other.labels);
+            self.header = Arc::new(other);
+            return Ok(());
+        }
+
         self.has_other_rows |= !is_like_header;
         // Elsewhere, a quote at the start of a cell is usually part of its text.
         if has_stray_quote && dialect.quote == b'"' && !matches!(dialect.delimiter, b'\t' | ONE_COLUMN) {
             stray_quotes.add(*rows);
+        }
+        for at in placeholders {
+            // In a field, `NA` may be Namibia and `NULL` a name, unless the file would have quoted those.
+            let may_be_value = matches!(&*cells[at], "NA" | "NULL") && !self.guess.quotes_texts;
+            if self.records.is_selected(at) {
+                self.records.missing_value(&std::mem::take(&mut cells[at]));
+            } else if !may_be_value {
+                cells[at] = "".into();
+            }
         }
         if !fits(&cells, width) {
             ragged.add(*rows);
@@ -177,6 +231,7 @@ impl Table<'_, '_> {
         let notes = [
             self.tallies.ragged.0.map(|(count, first)| Remark::RaggedRows { count, first, columns }),
             self.tallies.stray_quotes.0.map(|(count, first)| Remark::StrayQuotes { count, first }),
+            self.tallies.swallowing.0.map(|(count, first)| Remark::SwallowedRows { count, first }),
             self.guess.has_row_names.then_some(Remark::RowNames),
         ];
         notes.into_iter().flatten().for_each(|note| self.records.note(note));

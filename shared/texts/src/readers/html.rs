@@ -3,10 +3,12 @@
 //! It uses html5ever's tokenizer without building a DOM, so pages of any size can be streamed. The few tree
 //! construction rules that affect visibility, such as implied end tags, are approximated here.
 
+mod cell;
 mod elements;
 mod long_tag;
 mod tokenizer;
 
+pub use cell::visible_text;
 pub use elements::is_block;
 pub use tokenizer::lay_out;
 
@@ -16,7 +18,7 @@ use crate::input::encoding::names_ascii;
 use crate::readers::css::{Display, Styles};
 use crate::readers::script::Script;
 use crate::records::writer::TextWriter;
-use crate::records::{Break, Layout};
+use crate::records::{Break, Down, Layout, Span};
 use base::headings::Heading;
 use encoding_rs::Encoding;
 use html5ever::LocalName;
@@ -58,7 +60,8 @@ struct OpenElement {
     name: LocalName,
     is_block: bool,
     script: Option<Script>,
-    columns: usize,
+    /// Set if it is a cell of a table.
+    span: Option<Span>,
 }
 
 #[derive(Default)]
@@ -149,8 +152,10 @@ impl Page {
             self.styles.forget_outermost(matches!(&*outermost.name, "html" | "body"));
         }
         let script = Script::of(name).or(self.script().filter(|_| !is_block));
-        let columns = attribute(tag, "colspan").and_then(|span| span.parse().ok()).unwrap_or(1);
-        self.open.push_back(OpenElement { name: tag.name.clone(), is_block, script, columns });
+        let count = |name| attribute(tag, name).and_then(|count| count.trim().parse().ok()).unwrap_or(1);
+        let span = matches!(name, "td" | "th")
+            .then(|| Span { columns: count("colspan"), down: Down::Omitted(count("rowspan")) });
+        self.open.push_back(OpenElement { name: tag.name.clone(), is_block, script, span });
         Ok(())
     }
 
@@ -174,13 +179,15 @@ impl Page {
                 continue;
             }
             self.is_in_word = false;
+            if let Some(span) = element.span {
+                out.span(span);
+            }
             out.end(match &*element.name {
                 "td" | "th" => Break::Cell,
                 "tr" => Break::Row,
                 "table" => Break::Table,
                 _ => Break::Line,
             })?;
-            out.skip(element.columns.saturating_sub(1));
         }
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! The text file that Blackboard adds to each submission. It has the essay only if that was typed into the form.
 
-use crate::records::markup::without_html;
+use crate::readers::html;
+use crate::records::markup::without_markup;
 
 const FIELD: &str = "Submission Field:";
 const NO_TEXT: &str = "There is no student submission text data";
@@ -20,5 +21,5 @@ pub fn submitted_text(receipt: &str) -> String {
     if text.starts_with(NO_TEXT) {
         return String::new();
     }
-    without_html(text, false).unwrap_or_else(|| text.to_owned())
+    without_markup(text, false, html::visible_text).unwrap_or_else(|| text.to_owned())
 }

@@ -28,8 +28,10 @@ mod tests;
 
 use crate::input::unpack::{Budget, check_size};
 use crate::input::{Refusal, Remark};
+use crate::readers::html;
+use crate::records::leftovers::is_error;
 use crate::records::writer::TextWriter;
-use crate::records::{FileTexts, Grid, Records};
+use crate::records::{FileTexts, Grid, Merge, Records};
 use base::limits;
 
 const WHAT: &str = "spreadsheet";
@@ -48,13 +50,14 @@ pub fn read(
     }
     output.whole_with(true, |out, permit| {
         let mut nowhere = ();
-        let mut records = Records::new(None, sheet, &mut nowhere, Some(permit));
+        let mut records = Records::new(None, sheet, &mut nowhere, Some(permit), html::visible_text);
         Table::fill(Some(out), &mut records, budget, read)?;
         let findings = records.into_findings();
         findings.check(None, sheet)?;
         let sheets = (sheet.is_none() && findings.sheets_with_rows > 1)
             .then(|| Remark::SeveralSheets { names: findings.sheet_names() });
-        Ok(crate::records::table_notes(&findings.columns).into_iter().chain(sheets).collect())
+        let errors = findings.notes.iter().filter(|note| matches!(note, Remark::Leftovers(_))).cloned();
+        Ok(crate::records::table_notes(&findings.columns).into_iter().chain(sheets).chain(errors).collect())
     })
 }
 
@@ -110,9 +113,30 @@ impl<'a, 'b> Table<'a, 'b> {
         Ok(!self.is_skipping)
     }
 
+    /// Whether it matters which cells are merged. A text of all cells has each of them once.
+    pub fn wants_merges(&self) -> bool {
+        self.whole.is_none() && !self.is_skipping
+    }
+
+    /// Call it in the order of the rows, and before the row in which the merged cell begins has ended.
+    pub fn merge(&mut self, merge: Merge) -> Result<(), Refusal> {
+        if self.wants_merges() && merge.rows > 1 {
+            // They wait in memory for their rows.
+            self.budget.charge(size_of::<Merge>())?;
+            self.grid.merge(merge);
+        }
+        Ok(())
+    }
+
     /// Sets a cell of the current row. `column` counts from 0.
     pub fn set(&mut self, column: usize, text: &str) -> Result<(), Refusal> {
         if text.is_empty() {
+            return Ok(());
+        }
+        if is_error(text) {
+            if !self.is_skipping {
+                self.grid.records.missing_value(text);
+            }
             return Ok(());
         }
         if column >= limits::SHEET_COLUMNS_MAX {

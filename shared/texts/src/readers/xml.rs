@@ -11,7 +11,7 @@ use crate::input::unpack::check_size;
 use crate::readers::html;
 use crate::readers::script::Script;
 use crate::records::writer::TextWriter;
-use crate::records::{Break, Layout as _};
+use crate::records::{Break, Down, Layout as _, Span};
 use base::headings::Heading;
 use base::limits;
 use quick_xml::Reader;
@@ -39,8 +39,8 @@ pub enum Role {
     Hidden,
     /// It is replaced by this text.
     Replace(Cow<'static, str>),
-    /// Like `Block`, followed by a record boundary.
-    Cell,
+    /// Like `Block`, followed by a record boundary. It is merged over this many rows.
+    Cell { rows: usize },
     /// A table or a row, which is otherwise like `Inline`.
     Part(Break),
 }
@@ -112,7 +112,7 @@ pub fn read(
                     Role::Text(script) => (true, false, *script),
                     Role::Paragraph | Role::Heading(_) => (true, true, Script::Baseline),
                     Role::Container => (false, false, script),
-                    Role::Block | Role::Cell => (false, true, Script::Baseline),
+                    Role::Block | Role::Cell { .. } => (false, true, Script::Baseline),
                     Role::Inline | Role::Part(_) => (is_in_text, false, script),
                     Role::Hidden => return Ok(false),
                     Role::Replace(text) => {
@@ -126,7 +126,12 @@ pub fn read(
                     heading = if let Role::Heading(level) = role { Some(level) } else { None };
                 }
                 let part = match role {
-                    Role::Cell => Some(Break::Cell),
+                    Role::Cell { rows } => {
+                        if rows > 1 {
+                            out.span(Span { columns: 1, down: Down::Written(rows) });
+                        }
+                        Some(Break::Cell)
+                    }
                     Role::Part(part) => out.table_break(part).map(|()| Some(part))?,
                     _ => None,
                 };

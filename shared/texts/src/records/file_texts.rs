@@ -132,7 +132,8 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         out: &mut dyn Output,
         read: impl FnOnce(&mut Records<'_>) -> Result<(), Refusal>,
     ) -> Findings {
-        let mut records = Records::new(column, None, out, Some(&mut self.reader.permit));
+        let mut records =
+            Records::new(column, None, out, Some(&mut self.reader.permit), self.reader.request.read_html);
         let _may_be_cut_off = read(&mut records);
         records.into_findings()
     }
@@ -252,7 +253,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         let (Request { sheet, by_row, preview, workers, .. }, encoding, others) =
             (*request, self.encoding, &mut self.others);
         let run = |out: &mut dyn Output| {
-            let mut records = Records::new(column, sheet.as_ref(), out, Some(permit));
+            let mut records = Records::new(column, sheet.as_ref(), out, Some(permit), request.read_html);
             records.workers = *workers;
             read(&mut records)?;
             let mut findings = records.into_findings();

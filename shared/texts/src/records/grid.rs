@@ -2,6 +2,7 @@
 
 use super::Records;
 use super::header::{Header, ROWS_SEEN};
+use super::merged::{Merge, Merges};
 use crate::input::Refusal;
 use base::limits;
 
@@ -19,20 +20,33 @@ pub struct Grid<'a, 'b> {
     places: Vec<(usize, bool)>,
     first_bytes: usize,
     header: Option<Header>,
+    merges: Merges,
 }
 
 impl<'a, 'b> Grid<'a, 'b> {
     pub fn new(records: &'a mut Records<'b>) -> Self {
-        Grid { records, first: Vec::new(), places: Vec::new(), first_bytes: 0, header: None }
+        Grid {
+            records,
+            first: Vec::new(),
+            places: Vec::new(),
+            first_bytes: 0,
+            header: None,
+            merges: Merges::default(),
+        }
     }
 
     pub fn has_header(&self) -> bool {
         self.header.is_some()
     }
 
+    /// Call it in the order of the rows, and before the row in which the merged cell begins.
+    pub fn merge(&mut self, merge: Merge) {
+        self.merges.pending.push_back(merge);
+    }
+
     /// `number` counts from 1.
     pub fn row(&mut self, number: usize, cells: &[String], is_hidden: bool) -> Result<(), Refusal> {
-        let Some(header) = &self.header else {
+        let Some(header) = &mut self.header else {
             self.first_bytes += cells.iter().map(String::len).sum::<usize>();
             self.first.push(cells.to_vec());
             self.places.push((number, is_hidden));
@@ -42,15 +56,26 @@ impl<'a, 'b> Grid<'a, 'b> {
         if header.is_repeated_by(cells) {
             return Ok(());
         }
+        if let Some(other) = header.replaced_by(cells, self.records.wanted) {
+            self.records.columns(&other.names, &other.labels);
+            *header = other;
+            return Ok(());
+        }
         if is_hidden {
             self.records.hidden_row();
         }
-        self.records.record(number, cells)
+
+        let has_labels = |column: usize| column < header.names.len() && !self.records.is_selected(column);
+        match self.merges.fill(number.saturating_sub(1), cells, has_labels) {
+            Some(filled) => self.records.record(number, &filled),
+            None => self.records.record(number, cells),
+        }
     }
 
     pub fn end_table(&mut self) -> Result<(), Refusal> {
         self.release()?;
         self.header = None;
+        self.merges = Merges::default();
         Ok(())
     }
 
@@ -59,7 +84,8 @@ impl<'a, 'b> Grid<'a, 'b> {
         if first.is_empty() {
             return Ok(());
         }
-        let mut header = Header::find(&first, self.records.wanted);
+        let is_merged_down = |at: usize| self.merges.reach_below(places[at].0.saturating_sub(1));
+        let mut header = Header::find_among_merged(&first, self.records.wanted, &is_merged_down);
         // A sheet omits the empty cells at the end of a row, so the records can be wider than the header.
         header.names.resize(first.iter().map(Vec::len).fold(header.names.len(), usize::max), String::new());
         header.announce(self.records);
@@ -78,14 +104,39 @@ pub enum Break {
     Table,
 }
 
+/// How a cell of a document's table is merged with others.
+#[derive(Clone, Copy)]
+pub struct Span {
+    /// The number of its columns. The file omits the cells that it covers to its right.
+    pub columns: usize,
+    pub down: Down,
+}
+
+impl Default for Span {
+    fn default() -> Span {
+        Span { columns: 1, down: Down::Written(1) }
+    }
+}
+
+/// How a cell is merged with those in other rows.
+#[derive(Clone, Copy)]
+pub enum Down {
+    /// It spans this many rows, and the file omits the cells that it covers, as HTML does.
+    Omitted(usize),
+    /// It spans this many rows, or up to the next cell with a span of its own. The file has the covered cells too.
+    Written(usize),
+    /// A cell above covers it.
+    Continued,
+}
+
 /// Receives the text of a document with tables.
 pub trait Layout {
     fn text(&mut self, text: &str) -> Result<(), Refusal>;
     fn end(&mut self, what: Break) -> Result<(), Refusal>;
     /// Makes the next line a heading.
     fn heading(&mut self, _heading: base::headings::Heading) {}
-    /// Skips empty or merged cells.
-    fn skip(&mut self, _cells: usize) {}
+    /// Says how the current cell is merged with others.
+    fn span(&mut self, _span: Span) {}
 }
 
 /// Assembles the rows of a document's tables, and discards the text around them.
@@ -95,13 +146,41 @@ pub struct Cells<'a, 'b> {
     row: Vec<String>,
     row_bytes: usize,
     cell: String,
-    skipped: usize,
+    span: Option<Span>,
+    /// The first column that the cells of the current row have not taken.
+    column: usize,
+    /// For each column, the first row that no cell above covers.
+    free_from: Vec<usize>,
 }
 
 impl<'a, 'b> Cells<'a, 'b> {
     pub fn new(records: &'a mut Records<'b>) -> Self {
-        let (rows, row, row_bytes, cell, skipped) = Default::default();
-        Cells { grid: Grid::new(records), rows, row, row_bytes, cell, skipped }
+        let (rows, row, row_bytes, cell, span, column, free_from) = Default::default();
+        Cells { grid: Grid::new(records), rows, row, row_bytes, cell, span, column, free_from }
+    }
+
+    fn end_cell(&mut self) {
+        while self.free_from.get(self.column).is_some_and(|row| self.rows < *row) {
+            self.column += 1;
+        }
+        let column = self.column;
+        let span = self.span.take();
+        if column >= COLUMNS_MAX {
+            return;
+        }
+
+        self.row.resize(column, String::new());
+        self.row.push(self.cell.trim().to_owned());
+        self.column = column.saturating_add(span.map_or(1, |span| span.columns.max(1))).min(COLUMNS_MAX);
+
+        let down = span.map(|span| span.down);
+        if let Some(Down::Omitted(rows @ 2..)) = down {
+            self.free_from.resize(self.free_from.len().max(self.column), 0);
+            self.free_from[column..self.column].fill(self.rows.saturating_add(rows));
+        }
+        if let Some(Down::Omitted(rows) | Down::Written(rows)) = down {
+            self.grid.merge(Merge { row: self.rows, column, rows });
+        }
     }
 }
 
@@ -121,24 +200,24 @@ impl Layout for Cells<'_, '_> {
             Break::Cell if self.row_bytes > limits::TEXT_RECORD_BYTES_MAX => {
                 return Err(crate::input::refusal::record_too_large("row"));
             }
-            Break::Cell if self.row.len() + self.skipped >= COLUMNS_MAX => {}
-            Break::Cell => {
-                self.row.resize(self.row.len() + std::mem::take(&mut self.skipped), String::new());
-                self.row.push(self.cell.trim().to_owned());
-            }
+            Break::Cell => self.end_cell(),
             Break::Row | Break::Table => {
                 if !self.row.is_empty() {
                     self.rows += 1;
                     self.grid.row(self.rows, &std::mem::take(&mut self.row), false)?;
                 }
-                (self.row_bytes, self.skipped) = (0, 0);
+                (self.row_bytes, self.column) = (0, 0);
             }
         }
         self.cell.clear();
-        if what == Break::Table { self.grid.end_table() } else { Ok(()) }
+        if what != Break::Table {
+            return Ok(());
+        }
+        self.free_from.clear();
+        self.grid.end_table()
     }
 
-    fn skip(&mut self, cells: usize) {
-        self.skipped = self.skipped.saturating_add(cells).min(COLUMNS_MAX);
+    fn span(&mut self, span: Span) {
+        self.span = Some(span);
     }
 }

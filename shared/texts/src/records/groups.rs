@@ -1,6 +1,6 @@
 //! The rows of a table in [groups](rows), which allocate nothing for a row. They are the same as those of [`Rows`](super::Rows).
 
-use super::rows::{NAMES, as_name, field_value, parents_of, text_of};
+use super::rows::{NAMES, as_name, cell_value, field_value, parents_of, text_of};
 use super::{Findings, Output, Record};
 use crate::input::{Metadata, Refusal, Remark, RowGroup};
 use crate::records::Destination;
@@ -42,7 +42,7 @@ impl<'a> Groups<'a> {
     pub fn new(to: Destination<'a>) -> Groups<'a> {
         Groups {
             to,
-            builder: Builder::new(field_value),
+            builder: Builder::new(cell_value),
             layout: Layout::default(),
             text_columns: Vec::new(),
             names: Names::default(),
@@ -77,12 +77,17 @@ impl<'a> Groups<'a> {
             selected: record.selected.to_vec(),
             ..Layout::default()
         };
-        let headers: Vec<String> = record.names.iter().map(|name| field_value(name)).collect();
-        for (at, header) in headers.iter().enumerate().filter(|(at, _)| !record.names[*at].is_empty()) {
+        let headers = record.fields;
+        for (at, header) in headers.iter().enumerate().filter(|(_, header)| !header.is_empty()) {
             if !record.selected.contains(&at) {
                 layout.fields.push((at, self.builder.column(header)));
-            } else if !self.text_columns.contains(header) && self.text_columns.len() < TEXT_COLUMNS_MAX {
-                self.text_columns.push(header.clone());
+                continue;
+            }
+
+            // A stored table is recognised by these headers, so they are as the file has them.
+            let header = field_value(&record.names[at]);
+            if !self.text_columns.contains(&header) && self.text_columns.len() < TEXT_COLUMNS_MAX {
+                self.text_columns.push(header);
             }
         }
 
@@ -100,7 +105,7 @@ impl<'a> Groups<'a> {
             return (times > 1).then(|| format!("{}, row {} ({times})", self.to.name, record.number));
         };
 
-        let mut name = field_value(cell);
+        let mut name = cell_value(cell);
         name.truncate(as_name(&name).len());
         let times = count(&mut self.names.times, self.names.known.enter(&name).0 as usize);
         Some(if times == 1 { name } else { format!("{name} ({times})") })

@@ -82,5 +82,5 @@ fn day(seconds: &str) -> String {
 
 /// What the readers of a message in Slack or Discord see.
 pub fn written(message: &str) -> String {
-    crate::records::markup::without_html(message, true).unwrap_or_else(|| message.to_owned())
+    crate::records::markup::without_codes(message, true).unwrap_or_else(|| message.to_owned())
 }

@@ -3,6 +3,7 @@
 //! Where a record ends is known only by parsing all before it, so the text is cut at likely ends. A block counts if those before it
 //! did, and if it ends with a complete record. Otherwise the reading thread takes over, and reports any error.
 
+use super::markup::HtmlReader;
 use super::{Findings, Name, Records, remember};
 use crate::input::Refusal;
 use crate::input::workers::Pending;
@@ -19,6 +20,7 @@ pub struct Columns {
     names: Vec<String>,
     selected: Vec<usize>,
     is_chat: bool,
+    read_html: HtmlReader,
 }
 
 /// The column's text in a part of a file.
@@ -34,7 +36,7 @@ impl Columns {
         read: impl FnOnce(&mut Records<'_>) -> Option<T>,
     ) -> Option<(T, Part)> {
         let mut text = String::with_capacity(bytes);
-        let mut records = Records::new(Some(&self.wanted), None, &mut text, None);
+        let mut records = Records::new(Some(&self.wanted), None, &mut text, None, self.read_html);
         (records.names, records.selected) = (self.names.clone(), self.selected.clone());
         records.is_chat = self.is_chat;
         let result = read(&mut records)?;
@@ -52,6 +54,7 @@ impl Records<'_> {
             names: self.names.clone(),
             selected: self.selected.clone(),
             is_chat: self.is_chat,
+            read_html: self.read_html,
         })
     }
 
@@ -59,6 +62,7 @@ impl Records<'_> {
         findings.notes.into_iter().for_each(|note| self.note(note));
         findings.columns_read.iter().for_each(|name| remember(&mut self.findings.columns_read, name));
         self.findings.cells_with_html += findings.cells_with_html;
+        self.findings.leftovers.append(findings.leftovers);
         self.findings.empty_records += findings.empty_records;
         self.out.append(text)
     }
@@ -162,7 +166,8 @@ mod tests {
             }
         };
         let notes = |out: &mut dyn Output| {
-            let mut records = Records::new(Some(&wanted), None, out, None);
+            let mut records =
+                Records::new(Some(&wanted), None, out, None, crate::readers::html::visible_text);
             records.workers = Workers { threads, spawn: &spawn };
             read(file.as_bytes(), &mut records)
                 .map(|()| records.into_findings().notes)
@@ -240,6 +245,7 @@ mod tests {
         fn tables_read_alike_in_parts(
             rows in prop::collection::vec(one_of(&[
                 "1,a\n", "2,\"b, c\"\r\n", "3,\"d\n4,e\n\"\n", "5,\"f \"\"g\"\"\"\n", "6,\"stray\n", "7,h\"\n", "8,i,j\n", "\n", "id,text\n", "9,<br>k\r",
+                "text,id\n", "11,NA\n", "12,thÃ©\n",
                 "10,\"a longer answer,\nwhich goes on\nover several lines,\nand so over the end of a block\"\n",
             ]), 0..80),
             threads in 0..3usize,

@@ -1,6 +1,7 @@
 //! What is understood of a file, to be seen before anything is counted.
 
 use crate::input::{Container, Kind, Metadata, Refusal, Remark, TextSink};
+use crate::records::field_names::FieldNames;
 use crate::records::field_type::{FieldType, TypeTally};
 use crate::records::{Output, Record, SOURCE, TARGET, field_value};
 use serde::{Deserialize, Serialize};
@@ -133,6 +134,9 @@ pub struct Column {
     pub name: String,
     /// Another name, such as a survey's question. It may be empty.
     pub label: String,
+    /// The name of its field, if that is not `name`. The second of two columns called `Rating` is the field `Rating (2)`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub field: Option<String>,
     /// The number of records with a value in it.
     pub filled: usize,
     /// Its first distinct values.
@@ -144,6 +148,13 @@ pub struct Column {
     /// Whether its dates can be read in two ways, such as `03/04/2024`.
     #[serde(default)]
     pub is_ambiguous: bool,
+}
+
+impl Column {
+    /// The name of its field, or its number if it has no header.
+    pub fn field_name(&self) -> &str {
+        self.field.as_ref().unwrap_or(&self.name)
+    }
 }
 
 /// The beginning of a text, on one line.
@@ -244,6 +255,7 @@ impl Output for Tables {
         }
         self.current = self.tables.get_mut(at).map(|(table, seen)| {
             let mut columns: Vec<usize> = Vec::new();
+            let fields = std::cell::LazyCell::new(|| FieldNames::of(names).names);
             for (number, header) in names.iter().enumerate() {
                 let known = (0..seen.len()).find(|at| seen[*at].header == *header && !columns.contains(at));
                 columns.push(known.unwrap_or(seen.len()));
@@ -255,7 +267,9 @@ impl Output for Tables {
                         .or((!is_unique).then_some(header))
                         .map_or(String::new(), |label| field_value(label));
                     let name = if is_unique { field_value(header) } else { (number + 1).to_string() };
-                    table.columns.push(Column { name, label, ..Column::default() });
+                    let field =
+                        Some(fields[number].clone()).filter(|field| !field.is_empty() && *field != name);
+                    table.columns.push(Column { name, label, field, ..Column::default() });
                     seen.push(Seen { header: header.clone(), ..Seen::default() });
                 }
             }

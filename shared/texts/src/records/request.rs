@@ -1,6 +1,7 @@
 //! What a caller wants of a file, and the state of reading it.
 
 use super::Name;
+use super::markup::HtmlReader;
 use super::preview::PreviewedText;
 use crate::input::encoding::DetectedEncoding;
 use crate::input::source::{ReadAt, Seekable};
@@ -52,6 +53,7 @@ pub struct Request<'a> {
     pub workers: Workers<'a>,
     pub memory_max: Option<u64>,
     pub share: Share,
+    pub read_html: HtmlReader,
 }
 
 impl Request<'_> {

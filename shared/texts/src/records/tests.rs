@@ -142,6 +142,72 @@ mod delimited {
     }
 
     #[test]
+    fn rows_of_types_are_no_answers() {
+        check("a.tab", "kind\ttext\nd\tstring\nclass\tmeta\na\tlate\n", "text", "late");
+        check("a.tsv", "id\ttext\nUInt32\tNullable(String)\n1\tlate\n", "text", "late");
+        check("a.csv", "kind,text\nfibre,string\ntime,late\n", "text", "string|late");
+    }
+
+    #[test]
+    fn the_levels_of_a_header_name_its_columns_together() {
+        let table = "Day,Food,,Crew,,Why\n,stars,note,stars,by,\n3,1,cold,5,Ann,late\n";
+        assert_eq!(fields("a.csv", table, "Why"), ["Day=3 Food - stars=1 note=cold Crew - stars=5 by=Ann"]);
+        assert_eq!(fields("a.csv", table, "note"), ["Day=3 Food - stars=1 Crew - stars=5 by=Ann Why=late"]);
+        check("a.csv", "name,,age,text\nAnn,x,,a\nBob,y,30,b\n", "text", "a|b");
+    }
+
+    #[test]
+    fn joined_files_keep_their_columns() {
+        let joined = "id,text\n1,a\n\u{FEFF}\"id\",\"text\"\n2,b\ntext,id\nc,3\nid,new,text\n4,x,d\n";
+        assert_eq!(check("a.csv", joined, "text", "a|b|c|d"), []);
+        assert_eq!(fields("a.csv", joined, "text"), ["id=1", "id=2", "id=3", "id=4 new=x"]);
+        check("a.csv", "Ferry,Bus,text\nFerry,Bus,a\nFerry,,b\n", "text", "a|b");
+    }
+
+    #[test]
+    fn columns_with_one_header_stay_apart() {
+        let table = "Rate,text,rate,Rate (2),\"Tea,\n & cake\"\n1,a,2,3,4\n";
+        assert_eq!(fields("a.csv", table, "text"), ["Rate=1 rate (3)=2 Rate (2)=3 Tea, & cake=4"]);
+        let notes = extract("a.csv", table, "text", true, None).unwrap().notes;
+        assert_eq!(notes, [Remark::SameHeaders { names: "rate (3)".to_owned() }]);
+        assert_eq!(preview("a.csv", "a,a\nb,c d\n").tables[0].columns[1].field_name(), "a (2)");
+
+        let question = "é".repeat(limits::FIELD_NAME_BYTES_MAX / 2);
+        let grid = format!("text,{question} tea,{question} cake\na,1,2\n");
+        let grid = extract("a.csv", grid, "text", true, None).unwrap().fields.remove(0);
+        assert!(grid.iter().all(|(name, _)| name.len() <= limits::FIELD_NAME_BYTES_MAX));
+        assert!(grid[0].0.ends_with(" tea") && grid[1].0.ends_with(" cake"));
+    }
+
+    #[test]
+    fn a_missing_value_is_no_word() {
+        let from_r = "\"land\",\"text\"\n\"NA\",\"a\"\nNA,\"NA\"\n\"UK\",NA\n";
+        assert_eq!(fields("a.csv", from_r, "text"), ["land=NA", ""]);
+        assert_eq!(fields("a.csv", "land,text\nNA,a\n\\N,None\nUK,\\N\nUK,#N/A\n", "text"), ["land=NA", ""]);
+    }
+
+    #[test]
+    fn one_note_names_all_leftovers_with_a_count_and_an_example() {
+        let table = "by,text\nZoÃ«,green thÃ©\nAnn,we<U+2019>ll\nAnn,naÃ¯ve\nAnn,one\\ntwo\n";
+        let [note] = &check("a.csv", table, "text", r"green thé|we’ll|naïve|one\ntwo")[..] else {
+            panic!()
+        };
+        let note = note.to_string();
+        for part in ["letters in 2 cells, such as \"thÃ©\"", "\"we<U+2019>ll\"", r"one\ntwo"] {
+            assert!(note.contains(part), "{note}");
+        }
+        assert_eq!(fields("a.csv", table, "text")[0], "by=Zoë");
+    }
+
+    #[test]
+    fn quotes_that_swallow_rows_are_named() {
+        let notes = check("a.csv", "id,text,n\n1,\"a,x\n2,b,y\n3,5\",z\n", "text", "a,x 2,b,y 3,5");
+        assert_eq!(notes, [Remark::SwallowedRows { count: 1, first: 2 }]);
+        assert_eq!(check("a.csv", "id,text\n1,\"a\nwell, b\nso, c\"\n", "text", "a well, b so, c"), []);
+        assert!(refusal("a.csv", "\"id,\"\"text\"\"\"\n\"1,\"\"a\"\"\"\n", "text").contains("one cell"));
+    }
+
+    #[test]
     fn each_row_may_be_a_text_with_the_other_columns_as_its_fields() {
         let numbers = "n,text\n1.0,a\n1.5E+01,b\n１２,c\n1.50,d\n007,e\n";
         assert_eq!(fields("a.csv", numbers, "text"), ["n=1", "n=15", "n=12", "n=1.50", "n=007"]);
@@ -404,6 +470,20 @@ mod documents {
             );
             assert!(whole.all().starts_with("no"), "{name}");
         }
+    }
+
+    #[test]
+    fn a_cell_that_spans_rows_labels_them_and_shifts_no_column() {
+        let page = "<table><tr><th>team<th>text<th>day<tr><td rowspan=2>red<td>a<td rowspan=2>Monday<tr><td>b\
+            <tr><td colspan=2>blue<td>Friday<tr><td><td>c</table>";
+        assert_eq!(fields("a.html", page, "text"), ["team=red day=Monday", "team=red day=Monday", ""]);
+
+        let rows = "<tr><tc>[team]</tc><tc>[text]</tc></tr><tr><tc><vMerge val='restart'/>[red]</tc><tc>[a]</tc></tr>\
+            <tr><tc><vMerge/></tc><tc>[b]</tc></tr><tr><tc></tc><tc>[c]</tc></tr>";
+        assert_eq!(
+            fields("a.docx", word(&format!("<tbl>{rows}</tbl>")), "text"),
+            ["team=red", "team=red", ""]
+        );
     }
 
     #[test]

@@ -5,7 +5,7 @@
 
 use crate::input::unpack::check_size;
 use crate::input::{Refusal, Remark, TextSink};
-use crate::records::{Break, Cells, Layout, Records};
+use crate::records::{Break, Cells, Layout, Records, Span};
 use base::headings::Heading;
 use base::limits;
 use std::io;
@@ -256,9 +256,9 @@ impl Layout for TextWriter<'_> {
         }
     }
 
-    fn skip(&mut self, count: usize) {
+    fn span(&mut self, span: Span) {
         if let Target::Tables(cells) = &mut self.target {
-            cells.skip(count);
+            cells.span(span);
         }
     }
 }

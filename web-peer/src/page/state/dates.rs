@@ -135,7 +135,11 @@ impl Dates {
             }
             if period == Period::Year || texts.len() <= VALUES_MAX {
                 spans.extend(texts.into_iter().map(|(label, texts)| Value {
-                    condition: Some(format!("{field}{option}={label}")),
+                    condition: Some(questions::selection::comparison(
+                        &format!("{field}{option}"),
+                        "=",
+                        &label,
+                    )),
                     label: label + &remark,
                     ..texts
                 }));

@@ -14,7 +14,7 @@ use js_sys::JsString;
 use node::identities::Identities;
 use node::state_machine::{Document, TextFields};
 use questions::fields::{Scale, ValueKey, number_of};
-use questions::selection::{equality, quoted_equality};
+use questions::selection::{comparison, equality, quoted_equality};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::rc::Rc;
@@ -343,7 +343,7 @@ fn spans(name: &str, values: &[Value]) -> Vec<Value> {
         let (from, to) = ends(numbers[0].0);
         Value {
             label: format!("{from} to {to}"),
-            condition: Some(format!("{name}>={from} & {name}<={to}")),
+            condition: Some(format!("{} & {}", comparison(name, ">=", &from.to_string()), comparison(name, "<=", &to.to_string()))),
             texts: numbers.iter().flat_map(|(_, value)| value.texts.iter().copied()).collect(),
             rows: numbers.iter().map(|(_, value)| value.rows).sum(),
         }

@@ -4,7 +4,7 @@
 use super::fields::{Field, Value, written};
 use base::ids::DocumentId;
 use questions::fields::{Scale, compare_codes, number_of};
-use questions::selection::{Quoted, split};
+use questions::selection::{Quoted, comparison, split};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use texts::is_code;
@@ -114,12 +114,14 @@ fn range(field: &Field, from: &str, to: &str) -> Option<Value> {
     }
 
     let name = field.name_in_ranges();
+    let lower = comparison(&name, ">=", from);
+    let upper = comparison(&name, "<=", to);
     let (label, condition) = match (from, to) {
         ("", "") => return None,
-        ("", _) => (format!("up to {to}"), format!("{name}<={to}")),
-        (_, "") => (format!("from {from}"), format!("{name}>={from}")),
-        _ if from == to => (from.to_owned(), format!("{name}>={from}{AND}{name}<={to}")),
-        _ => (format!("{from} to {to}"), format!("{name}>={from}{AND}{name}<={to}")),
+        ("", _) => (format!("up to {to}"), upper),
+        (_, "") => (format!("from {from}"), lower),
+        _ if from == to => (from.to_owned(), format!("{lower}{AND}{upper}")),
+        _ => (format!("{from} to {to}"), format!("{lower}{AND}{upper}")),
     };
     Some(Value {
         label: if field.is_time() { label } else { format!("{label} ({})", field.name) },

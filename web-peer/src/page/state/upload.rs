@@ -201,6 +201,10 @@ impl Controller {
                 (files, Vec::new())
             }
             Files::Chosen(mut files) => {
+                if let Some(table) = files.iter().find_map(|file| texts::delta_table(&file.name)) {
+                    self.report(format!("{table} is a Delta Lake table: {}.", texts::DELTA_HINT));
+                    return false;
+                }
                 for note in texts::remove_clutter(&mut files, |file| &file.name, &mut |_| None) {
                     self.report(note + ".");
                 }

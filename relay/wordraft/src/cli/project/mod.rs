@@ -414,7 +414,7 @@ impl Project {
                     }
                     changes.trashed += added.trashed;
                     refused.append(&mut added.refused);
-                    added.into_documents().iter().for_each(upload::remark);
+                    upload::Remarks::on(&added).iter().for_each(upload::Remarks::print);
                     if has_changed {
                         self.suspect.insert(file.path.clone());
                     }

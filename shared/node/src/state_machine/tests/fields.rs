@@ -46,8 +46,15 @@ fn fields_are_set_individually_and_deleted_with_their_text() {
 fn fields_that_cannot_be_are_refused_and_nothing_is_changed() {
     let mut machine = store();
     let long = "x".repeat(FIELD_VALUE_BYTES_MAX + 1);
-    let invalid =
-        [("", "a"), (" side", "a"), ("a=b", "c"), ("a,b", "c"), ("author", "two\nlines"), ("author", &*long)];
+    let long_name = "x".repeat(FIELD_NAME_BYTES_MAX + 1);
+    let invalid = [
+        ("", "a"),
+        (" side", "a"),
+        ("a\tb", "c"),
+        (&*long_name, "c"),
+        ("author", "two\nlines"),
+        ("author", &*long),
+    ];
     for (sequence, (name, value)) in (1..).zip(invalid) {
         let outcome = run(&mut machine, vec![set(sequence, &[(1, "side", "left"), (2, name, value)])]);
         assert!(matches!(outcome, Outcome::Rejected(Rejection::Invalid(_))), "{name:?}: {outcome:?}");
@@ -61,11 +68,32 @@ fn fields_that_cannot_be_are_refused_and_nothing_is_changed() {
 }
 
 #[test]
+fn entries_below_level_8_keep_their_limits_of_fields() {
+    let names: Vec<String> = (0..FIELDS_MAX).map(|n| n.to_string()).collect();
+    let many: Vec<(u8, &str, &str)> = names.iter().map(|name| (1, name.as_str(), "x")).collect();
+    let question = "x".repeat(65);
+
+    for fields in [&many[..33], &many, &[(1, "Food & drink, 1=bad", "x")], &[(1, question.as_str(), "x")]] {
+        let mut early = StateMachine::default();
+        run(
+            &mut early,
+            vec![RaiseLevel { level: migrate::levels::CATALOGUE }, add(1, Retention::Keep), OpenSession],
+        );
+        let outcome = run(&mut early, vec![set(1, fields)]);
+        assert!(matches!(outcome, Outcome::Rejected(Rejection::Invalid(_))), "{fields:?}: {outcome:?}");
+
+        let mut current = store();
+        run(&mut current, vec![set(1, fields)]);
+        assert_eq!(current.state().fields.of(document(1)).len(), fields.len());
+    }
+}
+
+#[test]
 fn changed_fields_are_reported_to_watchers() {
     let mut machine = store();
     let (at, mut changes) = (machine.state().now, Vec::new());
     let said = set(1, &[(1, "author", "Ada"), (2, "author", "Bo")]);
-    for command in [said.clone(), said, set(2, &[(1, "a=b", "c")])] {
+    for command in [said.clone(), said, set(2, &[(1, "", "c")])] {
         machine.apply(Stamped { at, by: ME, command }, &mut changes);
     }
     assert_eq!(changes, [Change::DocumentsDescribed(vec![document(1), document(2)])]);

@@ -77,6 +77,16 @@ fn is_part(name: &str) -> bool {
     number.is_some_and(|number| number.bytes().take_while(u8::is_ascii_digit).count() == 5)
 }
 
+/// What to do with a Delta Lake table. Its folder also has the files that it has replaced, and only its log says which.
+pub const DELTA_HINT: &str =
+    "its folder also has replaced and deleted rows, so export its current rows to Parquet or CSV";
+
+/// The folder of the Delta Lake table, if this file is in the log of one.
+pub fn delta_table(path: &str) -> Option<&str> {
+    let (above, log) = split(split(path).0.trim_end_matches('/'));
+    (log == "_delta_log").then(|| above.trim_end_matches('/'))
+}
+
 /// Whether a name alone shows that a file is no data.
 pub fn is_marker(name: &str) -> bool {
     let is_cache = name.starts_with("cache-") && has_extension(name, "arrow");

@@ -20,7 +20,7 @@ const LAST_HEADERS: [&str; 2] = ["text", "typed fields"];
 
 /// Rows can have different fields, so a table has more columns than any of its rows. A cleared field counts as typed.
 const COLUMNS_MAX: usize = 1024;
-const TYPED_MAX: usize = 128;
+const TYPED_MAX: usize = COLUMNS_MAX;
 
 /// The start of the names of fields that only the program sets.
 const RESERVED: &str = "[wordraft]";
@@ -111,7 +111,11 @@ impl TableEntry {
         file: &mut dyn Read,
         mut take: impl FnMut(Line<'a>) -> Result<(), Refusal>,
     ) -> Result<usize, Refusal> {
-        let is_name = |name: &String| is_fit_for_field(name) && !name.starts_with(RESERVED);
+        let is_name = |name: &String| {
+            name.len() <= limits::FIELD_NAME_BYTES_MAX
+                && !name.contains(char::is_control)
+                && !name.starts_with(RESERVED)
+        };
         let are_fit = self.columns.len() <= COLUMNS_MAX && self.columns.iter().all(is_name);
         if !are_fit {
             return Err(changed());

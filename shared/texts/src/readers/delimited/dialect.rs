@@ -4,6 +4,7 @@
 //! a quote is text. Nothing is carried from one row to the next, so any part of a file that begins with a row can be split alone.
 
 use crate::input::bytes::normalize_newlines;
+use crate::records::leftovers::is_error;
 use base::limits;
 use std::borrow::Cow;
 
@@ -26,6 +27,8 @@ pub struct Row<'a> {
     pub quoted_cells: usize,
     /// Whether a cell begins with a quote that is not closed at its end.
     pub has_stray_quote: bool,
+    /// The positions of the cells without quotes that may stand for a missing value.
+    pub placeholders: Vec<usize>,
 }
 
 enum Quote {
@@ -55,6 +58,36 @@ impl Dialect {
         Some(row)
     }
 
+    /// Whether a quoted cell has lines that fit the table, as if a quote that begins one row's text were closed by a later row's.
+    pub fn swallows_rows(self, row: &Row<'_>) -> bool {
+        let width = row.cells.len();
+        let mut cells = row.cells.iter().enumerate();
+        let Some((column, cell)) = cells.find(|(_, cell)| memchr::memchr(b'\n', cell.as_bytes()).is_some())
+        else {
+            return false;
+        };
+        if width < 2 || cells.any(|(_, other)| other.contains('\n')) {
+            return false;
+        }
+
+        // In prose, a space follows each comma.
+        let delimiter = char::from(self.delimiter);
+        let looks_like_row = |line: &str, cells: usize| {
+            let is_value = |value: &str| value.starts_with(|first: char| !first.is_whitespace());
+            line.split(delimiter).count() == cells && line.split(delimiter).take(2).all(is_value)
+        };
+        let mut lines = cell.lines();
+        let (Some(own), Some(last)) = (lines.next(), lines.next_back()) else { return false };
+        let do_all_fit = looks_like_row(last, column + 1)
+            && own.split(delimiter).count() == width - column
+            && lines.clone().all(|line| looks_like_row(line, width));
+
+        // A single line fits by chance too often, unless it begins with a number as its row does.
+        let begins_with_digit = |text: &str| text.starts_with(|first: char| first.is_ascii_digit());
+        let is_numbered = column > 0 && begins_with_digit(&row.cells[0]) && begins_with_digit(last);
+        do_all_fit && (is_numbered || lines.next().is_some())
+    }
+
     fn split(self, text: &[u8], is_end: bool, has_quotes: bool) -> Option<Row<'_>> {
         let mut row = Row::default();
         loop {
@@ -82,7 +115,11 @@ impl Dialect {
                 }
             };
             if row.cells.len() < limits::SHEET_COLUMNS_MAX {
-                row.cells.push(self.unescaped(cell, quote.is_some()));
+                let text = self.unescaped(cell, quote.is_some());
+                if quote.is_none() && matches!(cell, b"NA" | b"NULL" | b"\\N") || is_error(&text) {
+                    row.placeholders.push(row.cells.len());
+                }
+                row.cells.push(text);
             }
             row.quoted_cells += usize::from(quote.is_some());
             row.bytes += end;

@@ -31,6 +31,8 @@ pub struct Guess {
     /// Whether a space follows most delimiters, as in sentences.
     pub is_prose: bool,
     pub records: usize,
+    /// Whether every header is in quotes, as R writes them. Then all texts are, and a bare `NA` is none.
+    pub quotes_texts: bool,
     quoted_cells: usize,
 }
 
@@ -118,7 +120,7 @@ impl Guess {
             && self::has_row_names(1, &all[1..])
         {
             (header, has_row_names) =
-                (Header { at: 0, body: 1, names: vec![first[0][0].to_string()], labels: Vec::new() }, true);
+                (Header { at: 0, body: 1, names: vec![first[0][0].to_string()], ..Header::default() }, true);
         }
         if has_row_names {
             header.names.insert(0, String::new());
@@ -162,7 +164,19 @@ impl Guess {
                 && (dialect.quote == b'"' || !row.cells.iter().any(|cell| cell.contains('\n')))
         };
         let quoted_cells = all.iter().filter(is_quoted).map(|row| row.quoted_cells).sum();
-        Guess { dialect, header, has_row_names, fit, has_column, is_prose, records: body.len(), quoted_cells }
+        let quotes_texts = all.get(header.at).is_some_and(|row| row.quoted_cells == row.cells.len());
+        let records = body.len();
+        Guess {
+            dialect,
+            header,
+            has_row_names,
+            fit,
+            has_column,
+            is_prose,
+            records,
+            quotes_texts,
+            quoted_cells,
+        }
     }
 }
 

@@ -40,6 +40,16 @@ pub fn is_block(name: &str) -> bool {
         | "select" | "summary" | "svg" | "table" | "td" | "text" | "th" | "tr" | "ul" | "xmp")
 }
 
+/// Whether browsers know an element of this name.
+#[rustfmt::skip]
+pub fn is_known(name: &str) -> bool {
+    is_block(name) || is_void(name) || is_never_shown(name) || matches!(name,
+        "a" | "abbr" | "b" | "bdi" | "bdo" | "big" | "cite" | "code" | "colgroup" | "del" | "dfn" | "em"
+        | "font" | "head" | "html" | "i" | "ins" | "kbd" | "label" | "mark" | "nobr" | "picture" | "q"
+        | "ruby" | "s" | "samp" | "small" | "span" | "strike" | "strong" | "sub" | "sup" | "tbody"
+        | "tfoot" | "thead" | "time" | "tt" | "u" | "var")
+}
+
 /// Finds the outermost `open` element that a start tag closes.
 pub fn implied_end<'a>(
     start: &str,

@@ -3,6 +3,7 @@
 use super::parser::{Node, Parser};
 use crate::input::Refusal;
 use crate::readers::sheets::Table;
+use crate::records::Merge;
 
 pub fn read(parser: &mut Parser<'_>, table: &mut Table<'_, '_>) -> Result<(), Refusal> {
     // Both count from 1. `next` is the column of a cell that states none.
@@ -24,6 +25,12 @@ pub fn read(parser: &mut Parser<'_>, table: &mut Table<'_, '_>) -> Result<(), Re
                     "cell" => {
                         column = number("Index").unwrap_or(next);
                         next = column.saturating_add(number("MergeAcross").unwrap_or(0)).saturating_add(1);
+                        let rows = number("MergeDown").unwrap_or(0).saturating_add(1);
+                        table.merge(Merge {
+                            row: row.saturating_sub(1),
+                            column: column.saturating_sub(1),
+                            rows,
+                        })?;
                     }
                     "table" => {}
                     "data" => {

@@ -72,7 +72,9 @@ fn role(element: &Element<'_>, styles: &mut Styles) -> Role {
             _ if name == "h" => Role::Heading(own("outline-level").parse().unwrap_or(1)),
             _ => Role::Paragraph,
         },
-        "table-cell" | "covered-table-cell" => Role::Cell,
+        "table-cell" | "covered-table-cell" => {
+            Role::Cell { rows: own("number-rows-spanned").parse().unwrap_or(1) }
+        }
         "table-row" => Role::Part(Break::Row),
         "table" => Role::Part(Break::Table),
         "section" if own("display") == "none" => Role::Hidden,

@@ -84,7 +84,7 @@ pub fn drawing(
     xml::read(what, source, out, |element| {
         match element.name() {
             "p" => return Role::Block,
-            "tc" => return Role::Cell,
+            "tc" => return Role::Cell { rows: 1 },
             // In a diagram, `dgm:t` encloses paragraphs.
             "t" if !element.has_prefix("dgm") => return Role::Text(script),
             "br" => return Role::Replace(Cow::Borrowed("\n")),

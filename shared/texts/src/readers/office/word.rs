@@ -8,7 +8,7 @@ use crate::readers::package::Package;
 use crate::readers::script::Script;
 use crate::readers::xml::{self, Element, XmlEvent};
 use crate::records::writer::TextWriter;
-use crate::records::{Break, Layout as _};
+use crate::records::{Break, Down, Layout as _, Span};
 use base::headings::Heading;
 
 const WHAT: &str = "Word document";
@@ -115,8 +115,8 @@ struct Part<'a, 'b> {
     field: Instructions,
     /// Whether the paragraph that just ended continues in the next one.
     is_joining: bool,
-    /// The number of further columns that the current cell spans.
-    merged: usize,
+    /// The cells with which the current one is merged.
+    merged: Span,
 }
 
 impl Part<'_, '_> {
@@ -138,7 +138,9 @@ impl Part<'_, '_> {
             (_, "vanish" | "vertAlign" | "position") => {
                 paragraph.run = formatting(element).over(paragraph.run)
             }
-            (_, "gridSpan") => self.merged = own("val").parse().unwrap_or(1usize).saturating_sub(1),
+            (_, "gridSpan") => self.merged.columns = own("val").parse().unwrap_or(1),
+            (_, "vMerge") if own("val") == "restart" => self.merged.down = Down::Written(usize::MAX),
+            (_, "vMerge") => self.merged.down = Down::Continued,
             (_, "tab" | "ptab") => self.out.push("\t")?,
             (_, "br" | "cr") => self.out.push("\n")?,
             (_, "noBreakHyphen") => self.out.push("\u{2011}")?,
@@ -219,8 +221,8 @@ impl Part<'_, '_> {
             }
             Some(OpenElement::Block) => self.out.end_line()?,
             Some(OpenElement::Cell) => {
+                self.out.span(std::mem::take(&mut self.merged));
                 self.out.end_cell()?;
-                self.out.skip(std::mem::take(&mut self.merged));
                 self.out.end_line()?;
             }
             Some(OpenElement::Table) => self.out.table_break(Break::Table)?,

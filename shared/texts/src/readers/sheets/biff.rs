@@ -7,6 +7,7 @@ use super::{SharedStrings, Table, WHAT};
 use crate::input::Refusal;
 use crate::readers::doc::{u16_at, u32_at};
 use crate::readers::rtf::code_page;
+use crate::records::Merge;
 use encoding_rs::{Encoding, UTF_16LE, WINDOWS_1252};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -21,6 +22,7 @@ const BOUND_SHEET: u16 = 0x0085;
 const MUL_RK: u16 = 0x00BD;
 const RICH_LABEL: u16 = 0x00D6;
 const XF: u16 = 0x00E0;
+const MERGE_CELLS: u16 = 0x00E5;
 const SST: u16 = 0x00FC;
 const LABEL_SST: u16 = 0x00FD;
 const NUMBER: u16 = 0x0203;
@@ -50,9 +52,12 @@ pub fn read(stream: &[u8], table: &mut Table<'_, '_>) -> Result<(), Refusal> {
             continue;
         }
         let mut hidden_rows = BTreeSet::new();
-        for row in
-            cells(sheet, &mut hidden_rows).ok_or_else(truncated)?.chunk_by(|one, other| one.0 == other.0)
-        {
+        let mut merges = Vec::new();
+        let cells = cells(sheet, &mut hidden_rows, &mut merges).ok_or_else(truncated)?;
+        merges.sort_unstable();
+        merges.into_iter().try_for_each(|merge| table.merge(merge))?;
+
+        for row in cells.chunk_by(|one, other| one.0 == other.0) {
             table.is_row_hidden = hidden_rows.contains(&row[0].0);
             for record in row.iter().filter_map(|(_, offset)| Record::first(&sheet[*offset as usize..])) {
                 book.set_cells(record, table)?;
@@ -68,7 +73,7 @@ fn truncated() -> Refusal {
 }
 
 /// Returns the row and the offset of each cell record, sorted, since some programs write column by column.
-fn cells(sheet: &[u8], hidden_rows: &mut BTreeSet<u16>) -> Option<Vec<(u16, u32)>> {
+fn cells(sheet: &[u8], hidden_rows: &mut BTreeSet<u16>, merges: &mut Vec<Merge>) -> Option<Vec<(u16, u32)>> {
     // Embedded charts have their own `BOF` and `EOF`, with copies of their data between them.
     let (mut cells, mut charts) = (Vec::new(), 0);
     let mut rest = Record::first(sheet).filter(|record| record.kind == BOF)?.rest;
@@ -80,6 +85,18 @@ fn cells(sheet: &[u8], hidden_rows: &mut BTreeSet<u16>) -> Option<Vec<(u16, u32)
             EOF => charts -= 1,
             ROW if record.data.get(12).is_some_and(|flags| flags & 0x20 != 0) => {
                 _ = hidden_rows.insert(u16_at(record.data, 0)?)
+            }
+            // Their number precedes the ranges, each of which has its first and last row, and its first and last column.
+            MERGE_CELLS if charts == 0 => {
+                for range in record.data.get(2..)?.as_chunks::<8>().0 {
+                    let number = |at| u16_at(range, at).map(usize::from);
+                    let row = number(0)?;
+                    merges.push(Merge {
+                        row,
+                        column: number(4)?,
+                        rows: (number(2)? + 1).saturating_sub(row),
+                    });
+                }
             }
             FORMULA | MUL_RK | RICH_LABEL | LABEL_SST | NUMBER | LABEL | BOOL_ERR | RK if charts == 0 => {
                 cells.push((u16_at(record.data, 0)?, (sheet.len() - rest.len()) as u32));

@@ -43,6 +43,10 @@ impl Formats {
             Ok(days) if format != Format::Number && (0.0..DAYS_MAX).contains(&days) => {
                 date_time(days, self.epoch_offset, format).unwrap_or_else(|| number(stored))
             }
+            // Less than a day is a negative time, which the 1904 system allows.
+            Ok(days) if format == Format::Date && (DAYS_MIN..=-1.0).contains(&days) => {
+                early_date_time(days + self.epoch_offset).unwrap_or_else(|| number(stored))
+            }
             _ => number(stored),
         }
     }
@@ -81,6 +85,9 @@ pub fn iso_duration(stored: &str) -> Option<String> {
     let [hours, minutes, seconds] = [hours, minutes, seconds].map(|part| part.parse::<f64>().ok());
     date_time(hours? / 24.0 + minutes? / 1440.0 + seconds? / 86_400.0, 0.0, Format::Duration)
 }
+
+/// The serial date of the first day of the year 1.
+const DAYS_MIN: f64 = -693_593.0;
 
 /// The first serial date after the year 9999.
 const DAYS_MAX: f64 = 2_958_466.0;
@@ -132,18 +139,31 @@ fn date_time(days: f64, epoch_offset: f64, format: Format) -> Option<String> {
     Some(if has_date { format!("{} {time}", date(day)?) } else { time })
 }
 
+/// Formats a negative serial date. Excel has none, and the programs that write them count from 1899-12-30 without a false leap day.
+fn early_date_time(days: f64) -> Option<String> {
+    let seconds = (days * 86_400.0).round() as i64;
+    let date = calendar_date(i32::try_from(seconds.div_euclid(86_400)).ok()? - 1)?;
+    match seconds.rem_euclid(86_400) {
+        0 => Some(date),
+        time => Some(format!("{date} {}", date_time(time as f64 / 86_400.0, 0.0, Format::Date)?)),
+    }
+}
+
 /// Formats a serial date. Day 1 is 1900-01-01, and 1900 is a leap year: Excel keeps that bug from Lotus 1-2-3.
 fn date(day: u64) -> Option<String> {
-    /// The Julian day of 1899-12-31.
-    const DAY_ZERO: i32 = 2_415_020;
     const FALSE_LEAP_DAY: u64 = 60;
     if day == FALSE_LEAP_DAY {
         return Some("1900-02-29".to_owned());
     }
+    calendar_date(i32::try_from(day - u64::from(day > FALSE_LEAP_DAY)).ok()?)
+}
 
-    let days = i32::try_from(day - u64::from(day > FALSE_LEAP_DAY)).ok()?;
+/// Formats the date that is this many days after 1899-12-31.
+fn calendar_date(days: i32) -> Option<String> {
+    /// The Julian day of 1899-12-31.
+    const DAY_ZERO: i32 = 2_415_020;
     let (year, month, day) = Date::from_julian_day(DAY_ZERO.checked_add(days)?).ok()?.to_calendar_date();
-    Some(format!("{year}-{:02}-{day:02}", u8::from(month)))
+    Some(format!("{year:04}-{:02}-{day:02}", u8::from(month)))
 }
 
 #[cfg(test)]
@@ -168,13 +188,19 @@ mod tests {
             ("0.42372685185185183", 1, "10:10:10"),
             ("1.5", 2, "36:00"),
             ("NaN", 0, "#NUM!"),
-            ("-1", 1, "-1"),
+            ("-1", 1, "1899-12-29"),
+            ("-17606", 1, "1851-10-17"),
+            ("-17605.75", 1, "1851-10-17 06:00"),
+            ("-693593", 1, "0001-01-01"),
+            ("-693594", 1, "-693594"),
+            ("-2", 2, "-2"),
             ("#N/A", 1, "#N/A"),
         ] {
             assert_eq!(formats.display(stored, format), expected, "{stored}");
         }
         let formats = Formats { epoch_offset: 1462.0, ..formats };
         assert_eq!(formats.display("42735", 1), "2021-01-01");
+        assert_eq!(formats.display("-1", 1), "1903-12-31");
         assert_eq!(formats.display("2958465", 1), "2958465");
     }
 

@@ -5,6 +5,7 @@
 use super::{Table, WHAT, append, numbers};
 use crate::input::Refusal;
 use crate::readers::xml::{self, Element, XmlEvent};
+use crate::records::Merge;
 use std::collections::BTreeSet;
 use std::io::Read;
 
@@ -39,6 +40,11 @@ pub fn read(source: impl Read, table: &mut Table<'_, '_>) -> Result<(), Refusal>
                     (Tag::Row { .. }, _) => {
                         table.is_row_hidden = matches!(&*own("visibility"), "collapse" | "filter")
                     }
+                    (Tag::Cell { .. }, _) => table.merge(Merge {
+                        row,
+                        column,
+                        rows: own("number-rows-spanned").parse().unwrap_or(1),
+                    })?,
                     (_, "style") => style = crate::records::preview::excerpt(&own("name"), 50),
                     (_, "table-properties")
                         if own("display") == "false" && hidden_styles.len() < STYLES_MAX =>

@@ -5,9 +5,17 @@ use super::{SharedStrings, Table, WHAT, append};
 use crate::input::Refusal;
 use crate::readers::package::{Package, path};
 use crate::readers::xml::{self, XmlEvent};
+use crate::records::Merge;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
+
+/// A sheet is searched for merged cells in pieces of this size.
+const PIECE_BYTES: u64 = 64 << 10;
+/// Longer than the tag of a merged range.
+const TAG_BYTES_MAX: usize = 256;
+/// Two in each row of a full sheet.
+const MERGES_MAX: usize = 2 << 20;
 
 pub fn read(package: &mut Package, table: &mut Table<'_, '_>) -> Result<(), Refusal> {
     let book = Workbook { formats: formats(package)?, shared: shared_strings(package)? };
@@ -15,14 +23,57 @@ pub fn read(package: &mut Package, table: &mut Table<'_, '_>) -> Result<(), Refu
     let unlisted =
         sheets(package).into_iter().zip(1..).map(|(part, number)| (part, format!("Sheet{number}"), false));
     for (part, name, is_hidden) in listed(package)?.into_iter().chain(unlisted) {
-        if parts.remove(&part.to_ascii_lowercase())
-            && table.begin_sheet(&name, is_hidden)?
+        if !parts.remove(&part.to_ascii_lowercase()) || !table.begin_sheet(&name, is_hidden)? {
+            continue;
+        }
+        if table.wants_merges()
             && let Some(source) = package.open(&part)?
         {
+            merges(source)?.into_iter().try_for_each(|merge| table.merge(merge))?;
+        }
+        if let Some(source) = package.open(&part)? {
             book.read(source, table)?;
         }
     }
     Ok(())
+}
+
+/// The cells that are merged over several rows, in order. A sheet lists them after its rows, so it is first searched without parsing it.
+fn merges(mut source: impl Read) -> Result<Vec<Merge>, Refusal> {
+    let finder = memchr::memmem::Finder::new("mergeCell ");
+    let mut merges = Vec::new();
+    let mut buffer = Vec::new();
+    loop {
+        // The parser meets any error too, and reports it.
+        let is_end = source.by_ref().take(PIECE_BYTES).read_to_end(&mut buffer).unwrap_or(0) == 0;
+        let searched = if is_end { buffer.len() } else { buffer.len().saturating_sub(TAG_BYTES_MAX) };
+        for at in finder.find_iter(&buffer).filter(|at| (1..=searched).contains(at)) {
+            if matches!(buffer[at - 1], b'<' | b':') {
+                merges.extend(merge_in(&buffer[at..buffer.len().min(at + TAG_BYTES_MAX)]));
+            }
+        }
+
+        if merges.len() > MERGES_MAX {
+            return Err(Refusal::TooLarge { what: "sheet", max: format!("{MERGES_MAX} merged cells") });
+        }
+        if is_end {
+            merges.sort_unstable();
+            return Ok(merges);
+        }
+        buffer.drain(..searched);
+    }
+}
+
+/// Reads the range in `mergeCell ref="A2:A4"`, if it has several rows.
+fn merge_in(tag: &[u8]) -> Option<Merge> {
+    let range = tag.split(|byte| matches!(byte, b'"' | b'\'')).nth(1)?;
+    let (first, last) = str::from_utf8(range).ok()?.split_once(':')?;
+    let row_of =
+        |cell: &str| cell.trim_start_matches(char::is_alphabetic).parse::<usize>().ok()?.checked_sub(1);
+
+    let row = row_of(first)?;
+    let below = row_of(last)?.checked_sub(row).filter(|below| *below > 0)?;
+    Some(Merge { row, column: column_number(first)? - 1, rows: below + 1 })
 }
 
 /// The part and the name of each sheet in the workbook's order, and whether it is hidden.

@@ -1,5 +1,6 @@
 //! Tests on workbooks built in memory.
 
+use crate::records::tests::{check, fields};
 use crate::testing::{Collected, collect, compound_of, zip_of};
 use crate::{Options, Refusal, Remark, TextColumn};
 use base::limits;
@@ -123,4 +124,72 @@ fn a_column_is_looked_for_on_each_sheet() {
     ];
     assert_eq!(text(&parts, Some("answer")).unwrap(), "yes\nno\n");
     assert!(text(&parts, Some("name")).unwrap_err().to_string().contains("title"));
+}
+
+/// A sheet of texts. Bars separate the cells.
+fn sheet_of(rows: &[&str], merged: &[&str]) -> Vec<u8> {
+    let row = |row: &&str| {
+        let cells: String = row.split('|').map(|cell| format!("<c t='str'><v>{cell}</v></c>")).collect();
+        format!("<row>{cells}</row>")
+    };
+    let rows: String = rows.iter().map(row).collect();
+    let merged: String = merged.iter().map(|range| format!("<mergeCell ref='{range}'/>")).collect();
+    xlsx(&[("xl/worksheets/sheet1.xml", &format!("<a>{rows}<mergeCells>{merged}</mergeCells></a>"))])
+}
+
+#[test]
+fn a_merged_label_belongs_to_each_row_but_a_merged_text_counts_once() {
+    let workbook = sheet_of(&["team|text", "red|a", "|b", "blue|", "|c"], &["B3:B4", "A2:A3"]);
+
+    let cell = |text: &str, rows: usize| {
+        format!("<table-cell number-rows-spanned='{rows}'><p>{text}</p></table-cell>")
+    };
+    let rows = [
+        [("team", 1), ("text", 1)],
+        [("red", 2), ("a", 1)],
+        [("", 1), ("b", 2)],
+        [("blue", 1), ("", 1)],
+        [("", 1), ("c", 1)],
+    ];
+    let open: String = rows
+        .iter()
+        .map(|row| format!("<table-row>{}</table-row>", row.map(|(text, rows)| cell(text, rows)).concat()))
+        .collect();
+
+    let mut labels = Vec::new();
+    for (row, cells) in (0..).zip(rows) {
+        for (column, (text, _)) in (0..).zip(cells) {
+            labels.push([&[row, 0, column, 0, 0, 0, text.len() as u8, 0, 0], text.as_bytes()].concat());
+        }
+    }
+    let mut records: Vec<(u16, &[u8])> = labels.iter().map(|label| (0x204, &label[..])).collect();
+    records.push((0xE5, b"\x02\0\x02\0\x03\0\x01\0\x01\0\x01\0\x02\0\0\0\0\0"));
+
+    for file in [workbook, ods(&open), xls(6, &[], &records)] {
+        assert_eq!(fields("book", &file, "text"), ["team=red", "team=red", ""]);
+        check("book", &file, "text", "a|b|c");
+    }
+}
+
+#[test]
+fn merged_cells_are_found_wherever_a_piece_of_the_sheet_ends() {
+    let rows: Vec<&str> = ["team|text"].into_iter().chain(["red|a", "|b"].repeat(6000)).collect();
+    let merged: Vec<String> = (1..=6000).map(|pair| format!("A{}:A{}", 2 * pair, 2 * pair + 1)).collect();
+    let file = sheet_of(&rows, &merged.iter().map(String::as_str).collect::<Vec<_>>());
+    assert_eq!(fields("book", file, "text"), ["team=red"; 12_000]);
+}
+
+#[test]
+fn a_header_that_is_merged_downwards_has_several_rows() {
+    let file = sheet_of(&["why|Guest|", "|town|boat", "late|Oban|Isle"], &["A1:A2", "B1:C1"]);
+    assert_eq!(fields("book", &file, "why"), ["town=Oban boat=Isle"]);
+    assert_eq!(fields("book", &file, "boat"), ["why=late town=Oban"]);
+}
+
+#[test]
+fn an_error_is_no_word_and_no_value() {
+    let file = sheet_of(&["rate|text", "#DIV/0!|a", "1|#NAME?", "2|#1"], &[]);
+    assert_eq!(fields("book", &file, "text"), ["", "rate=2"]);
+    let note = check("book", &file, "text", "a|#1")[0].to_string();
+    assert!(note.contains("2 cells") && note.contains("#DIV/0!"), "{note}");
 }

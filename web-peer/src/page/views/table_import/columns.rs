@@ -17,9 +17,6 @@ use yew::prelude::*;
 
 const TITLE_CHARS_MAX: usize = 90;
 
-/// One field of each row names its table.
-const COLUMNS_MAX: usize = FIELDS_MAX - 1;
-
 #[derive(Clone, PartialEq)]
 struct Chosen {
     table: usize,
@@ -41,7 +38,7 @@ impl Chosen {
         Chosen {
             table: at,
             column,
-            fields: fields.take(COLUMNS_MAX).collect(),
+            fields: fields.take(FIELDS_MAX).collect(),
             by_row: true,
             has_all_sheets: false,
         }
@@ -57,14 +54,16 @@ impl Chosen {
         let names = |is_ticked: bool| {
             let columns =
                 table.columns.iter().enumerate().filter(|(at, _)| self.fields.contains(at) == is_ticked);
-            columns.map(|(_, column)| column.name.clone()).collect()
+            columns.map(|(_, column)| column.field_name().to_owned()).collect()
         };
+        // Other sheets, and a table that is too wide for its preview, have columns that the user has not seen.
+        let may_have_unseen = self.has_all_sheets || table.columns.len() > FIELDS_MAX;
         Choice {
             sheet: (!text.sheets.is_empty() && !self.has_all_sheets).then_some(table.name.clone()),
             column: Some(table.columns[self.column].name.clone()),
             by_row: self.by_row,
             left_out: names(false),
-            only: self.has_all_sheets.then(|| names(true)),
+            only: may_have_unseen.then(|| names(true)),
             genre: None,
         }
     }
@@ -86,17 +85,17 @@ fn is_play(table: &Table) -> bool {
         && (is_written_out || ["speech", "stage", "who"].iter().all(has))
 }
 
-/// A field needs a header, and short values.
+/// A field needs a header, and a value that is short enough.
 fn is_field(table: &Table, at: usize) -> bool {
     let column = &table.columns[at];
     column.filled > 0
-        && column.name != (at + 1).to_string()
-        && table.rows.iter().all(|row| row[at].len() <= FIELD_VALUE_BYTES_MAX)
+        && column.field_name() != (at + 1).to_string()
+        && table.rows.iter().any(|row| row[at].len() <= FIELD_VALUE_BYTES_MAX)
 }
 
 /// Everyone in the room sees the fields, so what identifies a respondent is kept only on request.
 fn is_personal(column: &Column) -> bool {
-    let name = column.name.to_lowercase().replace([' ', '-', '_'], "");
+    let name = column.field_name().to_lowercase().replace([' ', '-', '_'], "");
     ["email", "ipaddress", "latitude", "longitude", "firstname", "lastname", "phone"]
         .iter()
         .any(|part| name.contains(part))
@@ -170,7 +169,7 @@ pub fn Columns(Props { model, table: pending, text, on_close, on_fields }: &Prop
     let head = |at: &usize| {
         let name = title(&table.columns[*at]);
         let is_ticked = chosen.fields.contains(at);
-        let is_possible = is_ticked || chosen.fields.len() < COLUMNS_MAX && is_field(table, *at);
+        let is_possible = is_ticked || chosen.fields.len() < FIELDS_MAX && is_field(table, *at);
         html! {
             <th key={at.to_string()} scope="col" class={(*at == chosen.column).then_some("chosen")}>
                 if *at == chosen.column || !chosen.by_row {

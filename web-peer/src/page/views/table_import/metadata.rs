@@ -10,7 +10,6 @@ use crate::page::state::model::Model;
 use crate::page::widgets::delay;
 use crate::page::widgets::markup::{value_of, warning};
 use base::ids::DocumentId;
-use bridge::files::field_name;
 use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX, TextFields, check_fields};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -80,22 +79,20 @@ impl Matched {
         format!("{} {} {}", self.column, self.table.columns.len(), self.table.name)
     }
 
-    /// A column's field is named after its header. Long values and columns without a header are left out.
+    /// A column's field is named after its header. Columns without a header are left out.
     fn names(&self) -> Vec<String> {
         let name = |(at, column): (usize, &texts::Column)| {
-            let is_field = at != self.column && at <= FIELDS_MAX && column.name != (at + 1).to_string();
-            if is_field && self.table.rows.iter().all(|row| row[at].len() <= FIELD_VALUE_BYTES_MAX) {
-                field_name(&column.name)
-            } else {
-                String::new()
-            }
+            let is_field =
+                at != self.column && at <= FIELDS_MAX && column.field_name() != (at + 1).to_string();
+            if is_field { column.field_name().to_owned() } else { String::new() }
         };
         self.table.columns.iter().enumerate().map(name).collect()
     }
 
     fn changes(&self, names: &[String]) -> Vec<(DocumentId, TextFields)> {
         let fields = |row: &Vec<String>| -> TextFields {
-            let cells = names.iter().zip(row).filter(|(name, _)| !name.trim().is_empty());
+            let fits = |value: &String| value.len() <= FIELD_VALUE_BYTES_MAX;
+            let cells = names.iter().zip(row).filter(|(name, value)| !name.trim().is_empty() && fits(value));
             cells.map(|(name, value)| (name.trim().to_owned(), value.clone())).collect()
         };
         self.table

@@ -4,7 +4,6 @@
 
 use crate::page::state::model::Model;
 use api::TableShare;
-use bridge::files::field_name;
 use std::collections::BTreeSet;
 use texts::{PreviewedText, Table};
 
@@ -20,8 +19,7 @@ pub struct Earlier {
 }
 
 fn position_of(table: &Table, header: &str) -> Option<usize> {
-    let simplified = |name: &str| field_name(name).to_lowercase();
-    table.columns.iter().position(|column| simplified(&column.name) == simplified(header))
+    table.columns.iter().position(|column| column.field_name().to_lowercase() == header.to_lowercase())
 }
 
 impl Earlier {
