@@ -182,6 +182,6 @@ pub(crate) mod tests {
         assert_eq!(shares("a.jsonl", lines.as_bytes(), Some("text"), 2), ["a\x0B\n", "b\x0B\n"]);
         let sparse = "{\"text\": \"a\"}\n{\"more\": \"b\"}\n";
         assert_eq!(shares("a.jsonl", sparse.as_bytes(), Some("text"), 2), ["a\x0B\n", ""]);
-        assert_eq!(shares("a.csv", b"id,text\n1,\"a\n2,b\"\n", Some("text"), 2), ["a\n2,b\x0B\n", ""]);
+        assert_eq!(shares("a.csv", b"id,text\n1,\"a\nb,c\"\n", Some("text"), 2), ["a\nb,c\x0B\n", ""]);
     }
 }

@@ -84,7 +84,10 @@ impl<'a, 'b> Grid<'a, 'b> {
         if first.is_empty() {
             return Ok(());
         }
-        let is_merged_down = |at: usize| self.merges.reach_below(places[at].0.saturating_sub(1));
+        let row_of = |at: usize| places[at].0.saturating_sub(1);
+        let is_merged_down = |at: usize| {
+            first.get(at + 1).is_some_and(|below| self.merges.join(row_of(at), row_of(at + 1), below))
+        };
         let mut header = Header::find_among_merged(&first, self.records.wanted, &is_merged_down);
         // A sheet omits the empty cells at the end of a row, so the records can be wider than the header.
         header.names.resize(first.iter().map(Vec::len).fold(header.names.len(), usize::max), String::new());

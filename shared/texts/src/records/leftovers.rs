@@ -193,7 +193,10 @@ fn as_utf_8(text: &str) -> Option<(usize, String)> {
 /// Decodes a cell that is Python's notation for bytes. Returns the position of its first escape too.
 fn python_bytes(cell: &str) -> Option<(usize, String)> {
     let [b'b', quote @ (b'\'' | b'"'), inside @ .., last] = cell.as_bytes() else { return None };
-    if last != quote || !inside.is_ascii() {
+
+    // Python uses double quotes only around an apostrophe.
+    let has_usual_quotes = last == quote && (*quote == b'\'' || inside.contains(&b'\''));
+    if !has_usual_quotes || !inside.is_ascii() {
         return None;
     }
 

@@ -30,12 +30,15 @@ struct Label {
 }
 
 impl Merges {
-    /// Whether a cell of this row is merged with the one below it.
-    pub fn reach_below(&self, row: usize) -> bool {
+    /// Whether a cell of the row `upper` covers one of the row `lower`, which has these `cells`.
+    pub fn join(&self, upper: usize, lower: usize, cells: &[String]) -> bool {
+        let covers = |merge: &Merge| {
+            lower < upper.saturating_add(merge.rows) && cells.get(merge.column).is_none_or(String::is_empty)
+        };
         self.pending
             .iter()
-            .take_while(|merge| merge.row <= row)
-            .any(|merge| merge.row == row && merge.rows > 1)
+            .take_while(|merge| merge.row <= upper)
+            .any(|merge| merge.row == upper && covers(merge))
     }
 
     /// The cells of the next row with the labels from above, or `None` if there are none. `has_labels` says which columns have such.

@@ -153,7 +153,7 @@ mod delimited {
         let table = "Day,Food,,Crew,,Why\n,stars,note,stars,by,\n3,1,cold,5,Ann,late\n";
         assert_eq!(fields("a.csv", table, "Why"), ["Day=3 Food - stars=1 note=cold Crew - stars=5 by=Ann"]);
         assert_eq!(fields("a.csv", table, "note"), ["Day=3 Food - stars=1 Crew - stars=5 by=Ann Why=late"]);
-        check("a.csv", "name,,age,text\nAnn,x,,a\nBob,y,30,b\n", "text", "a|b");
+        check("a.csv", "name,,age,text\nAnn,x,n/a,a\nBob,y,30,b\n", "text", "a|b");
     }
 
     #[test]

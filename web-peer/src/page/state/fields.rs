@@ -343,7 +343,11 @@ fn spans(name: &str, values: &[Value]) -> Vec<Value> {
         let (from, to) = ends(numbers[0].0);
         Value {
             label: format!("{from} to {to}"),
-            condition: Some(format!("{} & {}", comparison(name, ">=", &from.to_string()), comparison(name, "<=", &to.to_string()))),
+            condition: Some(format!(
+                "{} & {}",
+                comparison(name, ">=", &from.to_string()),
+                comparison(name, "<=", &to.to_string())
+            )),
             texts: numbers.iter().flat_map(|(_, value)| value.texts.iter().copied()).collect(),
             rows: numbers.iter().map(|(_, value)| value.rows).sum(),
         }

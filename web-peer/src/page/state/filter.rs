@@ -151,16 +151,19 @@ pub fn read<'a>(selection: &str, fields: &'a [Field]) -> Option<Vec<Clause<'a>>>
 
     let mut tests: Vec<(&Field, Test)> = Vec::new();
     for condition in conditions.iter().map(|condition| condition.trim()) {
-        if let Some(Quoted { name, sign, values, .. }) = Quoted::read(condition) {
-            let is_new = tests.iter().all(|(other, _)| other.name != name);
-            tests.push((
-                fields.iter().find(|field| field.name == name && sign == "=" && is_new)?,
-                Test::OneOf(values),
-            ));
-            continue;
-        }
-
-        let (field, sign, value) = condition_in(condition, fields)?;
+        let quoted = Quoted::read(condition);
+        let (field, sign, value) = match &quoted {
+            Some(Quoted { name, sign: sign @ (">=" | "<="), values }) if values.len() == 1 => {
+                (fields.iter().find(|field| field.name_in_ranges() == **name)?, *sign, values[0].as_str())
+            }
+            Some(Quoted { name, sign, values }) => {
+                let is_new = tests.iter().all(|(other, _)| other.name != *name);
+                let field = fields.iter().find(|field| field.name == *name && *sign == "=" && is_new)?;
+                tests.push((field, Test::OneOf(values.clone())));
+                continue;
+            }
+            None => condition_in(condition, fields)?,
+        };
         let known = tests.iter_mut().find(|(other, _)| other.name == field.name).map(|(_, test)| test);
         match (known, sign) {
             (Some(Test::Range { to, .. }), "<=") if to.is_empty() => value.clone_into(to),

@@ -184,6 +184,7 @@ fn a_header_that_is_merged_downwards_has_several_rows() {
     let file = sheet_of(&["why|Guest|", "|town|boat", "late|Oban|Isle"], &["A1:A2", "B1:C1"]);
     assert_eq!(fields("book", &file, "why"), ["town=Oban boat=Isle"]);
     assert_eq!(fields("book", &file, "boat"), ["why=late town=Oban"]);
+    check("book", sheet_of(&["why|town", "|", "late|"], &["A1:A2", "B1:B2"]), "why", "late");
 }
 
 #[test]

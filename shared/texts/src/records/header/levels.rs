@@ -13,6 +13,8 @@ const TYPES: &str = "continuous discrete string text time basket fixedstring int
     uuid enum nullable lowcardinality array";
 /// The roles of Orange's columns.
 const ROLES: &str = "class meta ignore weight c m i w";
+/// What a record may have in place of a number.
+const UNKNOWNS: [&str; 9] = ["", "-", "?", "na", "n/a", "nan", "none", "null", "unknown"];
 
 fn cell(row: &[String], column: usize) -> &str {
     row.get(column).map_or("", String::as_str)
@@ -58,7 +60,8 @@ fn has_members<Cell: AsRef<str>>(upper: &[String], lower: &[String], records: &[
     let heads_numbers = |column: usize| {
         let cells = records.iter().filter_map(|row| row.get(column));
         let mut cells = cells.filter(|cell| !cell.as_ref().trim().is_empty()).peekable();
-        !lower[column].is_empty() && cells.peek().is_some() && cells.all(is_number)
+        let is_word = !UNKNOWNS.iter().any(|unknown| lower[column].eq_ignore_ascii_case(unknown));
+        is_word && cells.peek().is_some() && cells.all(is_number)
     };
     spans_members(upper, lower) && !lower.iter().any(is_number) && (0..lower.len()).any(heads_numbers)
 }
