@@ -134,7 +134,7 @@ impl Dates {
             }
             if period == Period::Year || texts.len() <= VALUES_MAX {
                 spans.extend(texts.into_iter().map(|(label, texts)| Value {
-                    condition: Some(format!("{}={label}", with_order(field, order))),
+                    condition: Some(questions::selection::comparison(&with_order(field, order), "=", &label)),
                     label: label + &remark(order),
                     ..texts
                 }));

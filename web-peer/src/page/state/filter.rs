@@ -5,7 +5,7 @@ use super::dates::{remark, with_order};
 use super::fields::{Field, VALUES_MAX, Value, written};
 use base::ids::DocumentId;
 use questions::fields::{FieldName, Scale, compare_codes};
-use questions::selection::{Quoted, split};
+use questions::selection::{Quoted, comparison, split};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use texts::dates::DateOrder;
@@ -126,12 +126,14 @@ fn range(field: &Field, from: &str, to: &str, order: Option<DateOrder>) -> Optio
     }
 
     let name = with_order(&field.name, order);
+    let lower = comparison(&name, ">=", from);
+    let upper = comparison(&name, "<=", to);
     let (label, condition) = match (from, to) {
         ("", "") => return None,
-        ("", _) => (format!("up to {to}"), format!("{name}<={to}")),
-        (_, "") => (format!("from {from}"), format!("{name}>={from}")),
-        _ if from == to => (from.to_owned(), format!("{name}>={from}{AND}{name}<={to}")),
-        _ => (format!("{from} to {to}"), format!("{name}>={from}{AND}{name}<={to}")),
+        ("", _) => (format!("up to {to}"), upper),
+        (_, "") => (format!("from {from}"), lower),
+        _ if from == to => (from.to_owned(), format!("{lower}{AND}{upper}")),
+        _ => (format!("{from} to {to}"), format!("{lower}{AND}{upper}")),
     };
     Some(Value {
         label: if field.is_time() { label + &remark(order) } else { format!("{label} ({})", field.name) },
@@ -144,16 +146,23 @@ fn range(field: &Field, from: &str, to: &str, order: Option<DateOrder>) -> Optio
 struct Condition<'a, 'b> {
     field: &'a Field,
     order: Option<DateOrder>,
-    sign: &'static str,
+    sign: &'b str,
     value: &'b str,
+}
+
+impl<'a, 'b> Condition<'a, 'b> {
+    /// The `written` name may state the order of dates.
+    fn on(written: &str, sign: &'b str, value: &'b str, fields: &'a [Field]) -> Option<Condition<'a, 'b>> {
+        let order = FieldName::parse(written, &|name| fields.iter().any(|field| field.name == name)).order;
+        let field = fields.iter().find(|field| with_order(&field.name, order) == written)?;
+        Some(Condition { field, order, sign, value })
+    }
 }
 
 fn condition_in<'a, 'b>(text: &'b str, fields: &'a [Field]) -> Option<Condition<'a, 'b>> {
     let (written, rest) = text.split_at(text.find(['=', '<', '>', '!'])?);
     let sign = ["=", ">=", "<="].into_iter().find(|sign| rest.starts_with(sign))?;
-    let order = FieldName::parse(written, &|name| fields.iter().any(|field| field.name == name)).order;
-    let field = fields.iter().find(|field| with_order(&field.name, order) == written)?;
-    Some(Condition { field, order, sign, value: &rest[sign.len()..] })
+    Condition::on(written, sign, &rest[sign.len()..], fields)
 }
 
 /// Returns `None` if only the relay can evaluate the selection.
@@ -169,16 +178,19 @@ pub fn read<'a>(selection: &str, fields: &'a [Field]) -> Option<Vec<Clause<'a>>>
 
     let mut tests: Vec<(&Field, Test)> = Vec::new();
     for condition in conditions.iter().map(|condition| condition.trim()) {
-        if let Some(Quoted { name, sign, values, .. }) = Quoted::read(condition) {
-            let is_new = tests.iter().all(|(other, _)| other.name != name);
-            tests.push((
-                fields.iter().find(|field| field.name == name && sign == "=" && is_new)?,
-                Test::OneOf(values),
-            ));
-            continue;
-        }
-
-        let Condition { field, order, sign, value } = condition_in(condition, fields)?;
+        let quoted = Quoted::read(condition);
+        let Condition { field, order, sign, value } = match &quoted {
+            Some(Quoted { name, sign: sign @ (">=" | "<="), values }) if values.len() == 1 => {
+                Condition::on(name, sign, &values[0], fields)?
+            }
+            Some(Quoted { name, sign, values }) => {
+                let is_new = tests.iter().all(|(other, _)| other.name != *name);
+                let field = fields.iter().find(|field| field.name == *name && *sign == "=" && is_new)?;
+                tests.push((field, Test::OneOf(values.clone())));
+                continue;
+            }
+            None => condition_in(condition, fields)?,
+        };
         let known = tests.iter_mut().find(|(other, _)| other.name == field.name).map(|(_, test)| test);
         match (known, sign) {
             (Some(Test::Range { to, order: own, .. }), "<=") if to.is_empty() && *own == order => {
