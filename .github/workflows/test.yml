@@ -65,6 +65,7 @@ jobs:
           - model
           - columnar
           - stems
+          - calibration
           - rounds
           - rooms:1
           - rooms:2

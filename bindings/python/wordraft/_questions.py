@@ -270,8 +270,9 @@ def changes(
     """Finds the words that rise, fall or peak along a field of numbers or dates, beyond what chance explains.
 
     >>> rows = "".join(f"{year},{'steam' if year > 1900 else 'sail'} ho\\n" for year in range(1880, 1920))
-    >>> changes({"log.csv": f"year,text\\n{rows}".encode()}, by="year", column="text", rows=True)[0]["change"]
-    'falls'
+    >>> found = changes({"log.csv": f"year,text\\n{rows}".encode()}, by="year", column="text", rows=True)
+    >>> sorted((row["word"], row["change"]) for row in found)
+    [('sail', 'falls'), ('steam', 'rises')]
     """
     return _ask("changes", [source], options, by=by, top=top, stop_words=stop_words, without=without)
 

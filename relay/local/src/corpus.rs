@@ -33,7 +33,7 @@ impl Corpus for Files {
         found.sort_by_cached_key(|text| name_key(&text.name));
         let mut texts = Vec::new();
         for crate::Text { path, name, fields, value } in found {
-            texts.push((Text { id: path, name, fields: Arc::new(fields) }, value?));
+            texts.push((Text { id: path, name, fields: Arc::new(fields), content: None }, value?));
         }
         *self.fields.lock() = texts.iter().map(|(text, _)| text.fields.clone()).collect();
         Ok(texts)

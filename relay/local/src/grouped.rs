@@ -125,7 +125,12 @@ impl Corpus for Source<'_> {
             let state = begin(None);
             add(&state, &Segment::whole(value.clone()))?;
             results.push((
-                questions::Text { id: path.clone(), name: name.clone(), fields: Arc::new(fields.clone()) },
+                questions::Text {
+                    id: path.clone(),
+                    name: name.clone(),
+                    fields: Arc::new(fields.clone()),
+                    content: None,
+                },
                 end(state)?,
             ));
         }

@@ -32,10 +32,10 @@ impl Rng {
         ((u128::from(self.next_u64()) * u128::from(bound)) >> 64) as u64
     }
 
-    /// Puts the values into a random order (Fisher and Yates).
-    pub fn shuffle(&mut self, values: &mut [f64]) {
-        for last in (1..values.len()).rev() {
-            values.swap(last, self.below(last as u64 + 1) as usize);
+    /// Moves this many random values to the front, in random order (Fisher and Yates).
+    pub fn draw<T>(&mut self, values: &mut [T], number: usize) {
+        for next in 0..number.min(values.len()) {
+            values.swap(next, next + self.below((values.len() - next) as u64) as usize);
         }
     }
 

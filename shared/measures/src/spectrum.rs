@@ -2,6 +2,7 @@
 
 use crate::figures::{number, ratio};
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use words::WordCounts;
 
 /// A frequency spectrum: how many distinct words occur once, twice, and so on.
@@ -10,6 +11,11 @@ pub struct Spectrum(BTreeMap<u64, u64>);
 
 /// The maximum number of points in a Zipf plot. More would not be distinguishable.
 const POINTS_MAX: u32 = 200;
+
+/// Zipf's law holds for these ranks. The first few are flatter, and the rare words are steeper and so many that they would decide a fit.
+const MIDDLE_RANKS: RangeInclusive<u64> = 11..=500;
+/// A text with fewer repeated words among those ranks has no middle.
+const MIDDLE_WORDS_MIN: u64 = 20;
 
 impl Spectrum {
     /// Computes the spectrum of a word list.
@@ -64,29 +70,42 @@ impl Spectrum {
         }
     }
 
-    /// Returns the least-squares slope of ln(frequency) against ln(rank) over all words, or `None` if there are fewer
-    /// than two distinct words.
+    /// The middle ranks, as far as their words occur more than once. In a short text, these are all ranks.
+    fn fitted_ranks(&self) -> RangeInclusive<u64> {
+        let first = *MIDDLE_RANKS.start();
+        let last = (self.different() - self.once()).min(*MIDDLE_RANKS.end());
+        if last + 1 >= first + MIDDLE_WORDS_MIN { first..=last } else { 1..=self.different() }
+    }
+
+    /// Returns the least-squares slope of ln(frequency) against ln(rank), or `None` if there are fewer than two distinct words.
+    ///
+    /// It is fitted to the ranks 11 to 500, without the words that occur once. If fewer than 20 remain, it is fitted to all words.
     pub fn zipf_slope(&self) -> Option<f64> {
-        let (words, (most, _)) = (self.different() as f64, self.0.last_key_value()?);
-        let (mut rank, mut x, mut xx, mut y, mut xy) = (0u64, 0.0, 0.0, 0.0, 0.0);
-        for (count, words) in self.0.iter().rev() {
-            let frequency = (*count as f64 / *most as f64).ln();
-            for _ in 0..*words {
-                rank += 1;
-                let place = (rank as f64).ln();
-                x += place;
-                xx += place * place;
-                y += frequency;
-                xy += place * frequency;
-            }
+        let (most, _) = self.0.last_key_value()?;
+        let ranks = self.fitted_ranks();
+        let counts = self.0.iter().rev().flat_map(|(count, words)| (0..*words).map(move |_| *count));
+        let fitted = (1..=*ranks.end()).zip(counts).filter(|(rank, _)| ranks.contains(rank));
+
+        let [mut words, mut x, mut xx, mut y, mut xy] = [0.0; 5];
+        for (rank, count) in fitted {
+            let place = (rank as f64).ln();
+            let frequency = (count as f64 / *most as f64).ln();
+            words += 1.0;
+            x += place;
+            xx += place * place;
+            y += frequency;
+            xy += place * frequency;
         }
-        (rank > 1).then(|| (xy - x * y / words) / (xx - x * x / words))
+        (words > 1.0).then(|| (xy - x * y / words) / (xx - x * x / words))
     }
 
     /// Describes how [`Self::zipf_slope`] was computed.
     pub fn explain_zipf(&self, slope: f64) -> String {
-        let words = number(self.different() as f64);
-        format!("slope of ln(frequency) by ln(rank), least squares over {words} words = {}", number(slope))
+        let fitted = match self.fitted_ranks().into_inner() {
+            (1, words) => format!("{} words", number(words as f64)),
+            (first, last) => format!("the ranks {first} to {last}"),
+        };
+        format!("slope of ln(frequency) by ln(rank), least squares over {fitted} = {}", number(slope))
     }
 
     /// Returns `[rank, frequency]` points at logarithmically spaced ranks.
@@ -153,6 +172,24 @@ mod tests {
         assert_eq!((points.first(), points.last()), (Some(&[1, 100_000_000]), Some(&[100_000, 1000])));
         assert!(points.iter().all(|[rank, count]| 100_000_000 / rank == *count));
         assert!((text.zipf_slope().unwrap() + 1.0).abs() < 1e-3);
+    }
+
+    #[test]
+    fn the_slope_is_that_of_the_middle_ranks() {
+        // As in novels, the first ranks are flat, and the tail is twice as steep as the middle.
+        let mut novels = Spectrum::default();
+        (1..=1000_u64).for_each(|rank| novels.add(200_000 / rank.max(5)));
+        (1001..=14_000_u64).for_each(|rank| novels.add(200_000_000 / (rank * rank)));
+        let slope = novels.zipf_slope().unwrap();
+        assert!((slope + 1.0).abs() < 0.01, "{slope}");
+        assert!(novels.explain_zipf(slope).contains("over the ranks 11 to 500 ="));
+
+        let fitted = |repeated: u64| {
+            let mut letter = Spectrum::default();
+            (1..=400).for_each(|rank| letter.add((2 * repeated / rank).max(1)));
+            letter.fitted_ranks()
+        };
+        assert_eq!([fitted(29), fitted(30)], [1..=400, 11..=30]);
     }
 
     #[test]

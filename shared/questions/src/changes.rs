@@ -8,23 +8,29 @@ mod evidence;
 #[cfg(test)]
 mod tests;
 
+use crate::chance::copies;
+use crate::chance::strata::Strata;
 use crate::corpus::check_field;
 use crate::distinctive::table_of_each;
 use crate::fields::Field;
 use crate::frequencies::{Matcher, Tally};
 use crate::report::{Block, counted, row};
-use crate::row_groups::Items;
+use crate::row_groups::{Items, NONE};
 use crate::trend::needs_field;
-use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Syntax, check_range};
+use crate::{Answer, Content, Corpus, Error, ErrorKind, Options, Question, Syntax, check_range};
+use base::ids::Hash;
 use base::limits;
 use evidence::{Finding, Timeline};
 use measures::per_million;
 use serde::{Deserialize, Serialize};
 use tables::{Cell, Sheet};
-use words::Mode;
+use words::{Mode, Table, Totals};
 
 /// With fewer steps, nothing can rise or fall. It can only differ, which keywords show.
 const STEPS_MIN: usize = 3;
+
+/// About what an English word and its space take.
+const USUAL_WORD_BYTES: u64 = 6;
 
 /// As many lines as one chart can show.
 const LEADING_MAX: usize = 4;
@@ -113,7 +119,8 @@ pub struct ChangedWord {
     pub within: WordInPeriod,
     /// The word in all other texts.
     pub elsewhere: WordInPeriod,
-    /// At most the probability that any of the tested words would show such a change if the texts were in random order.
+    /// At most the probability that any of the tested words would show such a change if the texts were in random order. It is 0 if it
+    /// is too small for a number.
     pub p: f64,
 }
 
@@ -175,11 +182,17 @@ impl Question for Changes {
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<ChangeList, C::Error> {
         check_field(corpus, Some(&self.by))?;
         corpus.check_rereadable()?;
-        let (texts, tables): (Vec<_>, Vec<_>) = table_of_each(corpus)?.into_iter().unzip();
+        let (mut texts, tables): (Vec<_>, Vec<_>) = table_of_each(corpus)?.into_iter().unzip();
+        for (text, table) in texts.iter_mut().zip(&tables) {
+            text.content.get_or_insert_with(|| content_of(table));
+        }
         let items = Items { texts, rows: corpus.rows() };
         let steps = self.steps(corpus, items.len())?;
 
-        let candidates = candidates::find(corpus, &items, tables, &steps, &options.hidden)?;
+        // The words of much repeated posts would take the places of all other candidates.
+        let placed: Vec<&[usize]> = steps.iter().map(|(_, texts)| texts.as_slice()).collect();
+        let mut originals = copies::leave_out(&items, &placed, true);
+        let candidates = candidates::find(corpus, &items, tables, &originals, &options.hidden)?;
         let mut list = ChangeList {
             mode: corpus.mode(),
             by: self.by.clone(),
@@ -191,23 +204,26 @@ impl Question for Changes {
 
         // A server limits the number of searches times texts.
         let words_at_once = (limits::FREQUENCY_CELLS_MAX / items.texts.len().max(1)).max(1);
+        let mut found = Vec::new();
         for words in candidates.words.chunks(words_at_once) {
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
             let syntax = Syntax { names: false, regex: false, ..corpus.syntax() };
             let tally = Matcher::new(&syntax, &words)?.tally(corpus, true)?;
-            let timeline = Timeline::new(&steps, &tally.words);
-            list.texts = timeline.texts() as u64;
+            let figures = Figures::new(&steps, &tally);
+            list.texts = figures.sizes.iter().map(|step| step.texts).sum();
 
-            for (term, word) in words.into_iter().enumerate() {
+            originals.iter_mut().for_each(|texts| texts.retain(|text| tally.words[*text] > 0));
+            let timeline = Timeline::new(Strata::new(&originals, tally.words.clone()));
+
+            for (word, hits) in words.into_iter().zip(&tally.hits) {
                 corpus.budget().checkpoint()?;
-                let finding = timeline.test(&tally.hits[term], &tally.words, candidates.tested);
-                list.changes.extend(
-                    finding.map(|finding| described(word, &finding, &steps, &timeline, &tally, term)),
-                );
+                if let Some(finding) = timeline.test(hits, candidates.tested) {
+                    found.push((finding.ln_p, figures.describe(word, hits, &finding)));
+                }
             }
         }
 
-        self.keep_strongest(&mut list.changes);
+        list.changes = self.strongest(found);
         list.headline = list.in_one_sentence();
         Ok(list)
     }
@@ -250,50 +266,70 @@ impl Changes {
         Ok(steps)
     }
 
-    fn keep_strongest(&self, changes: &mut Vec<ChangedWord>) {
-        changes.sort_by(|one, other| one.p.total_cmp(&other.p).then_with(|| one.word.cmp(&other.word)));
+    /// Takes each change with the logarithm of its `p`.
+    fn strongest(&self, mut found: Vec<(f64, ChangedWord)>) -> Vec<ChangedWord> {
+        found.sort_by(|one, other| one.0.total_cmp(&other.0).then_with(|| one.1.word.cmp(&other.1.word)));
         let mut kept = [0; 3];
-        changes.retain(|word| {
+        found.retain(|(_, word)| {
             kept[word.change as usize] += 1;
             kept[word.change as usize] <= self.top
         });
+        found.into_iter().map(|(_, word)| word).collect()
     }
 }
 
-fn described(
-    word: &str,
-    finding: &Finding,
-    steps: &[Step],
-    timeline: &Timeline,
-    tally: &Tally<'_>,
-    term: usize,
-) -> ChangedWord {
-    let mut sides = [WordInPeriod::default(); 2];
-    let side_of =
-        |text: usize| timeline.step_of(text).map(|step| usize::from(!finding.steps.contains(&step)));
-    for (text, words) in tally.words.iter().enumerate() {
-        if let Some(side) = side_of(text) {
-            sides[side].texts += 1;
-            sides[side].total += words;
+/// The word list of a file is all that has been kept of it, so that has to tell its copies.
+fn content_of(words: &Table) -> Content {
+    // A list of word forms has lost the size of its text.
+    let Totals { bytes, total, .. } = words.totals();
+    let mut content = Content::default();
+    content.add(0, Hash::of(words.as_bytes()), if bytes > 0 { bytes } else { total * USUAL_WORD_BYTES });
+    content
+}
+
+/// What the table shows. It counts all texts that have words, including copies.
+struct Figures<'a> {
+    steps: &'a [Step],
+    step_of: Vec<u32>,
+    /// The texts and words of each step.
+    sizes: Vec<WordInPeriod>,
+}
+
+impl<'a> Figures<'a> {
+    fn new(steps: &'a [Step], tally: &Tally<'_>) -> Figures<'a> {
+        let step_of = tally.items.classes(steps.iter().map(|(_, texts)| texts));
+        let mut sizes = vec![WordInPeriod::default(); steps.len()];
+        for (step, words) in step_of.iter().zip(&tally.words).filter(|(step, _)| **step != NONE) {
+            sizes[*step as usize].texts += u64::from(*words > 0);
+            sizes[*step as usize].total += words;
         }
-    }
-    for (text, hits) in &tally.hits[term] {
-        if let Some(side) = side_of(*text) {
-            sides[side].mentions += u64::from(*hits > 0);
-            sides[side].hits += hits;
-        }
+        Figures { steps, step_of, sizes }
     }
 
-    let [within, elsewhere] = sides;
-    let [from, to] = [finding.steps.start, finding.steps.end - 1].map(|step| steps[step].0.clone());
-    ChangedWord {
-        word: word.to_owned(),
-        change: finding.direction,
-        from,
-        to,
-        within,
-        elsewhere,
-        p: finding.p,
+    fn describe(&self, word: &str, hits: &[(usize, u64)], finding: &Finding) -> ChangedWord {
+        let mut sides = [WordInPeriod::default(); 2];
+        let side_of = |step: usize| usize::from(!finding.steps.contains(&step));
+        for (step, size) in self.sizes.iter().enumerate() {
+            sides[side_of(step)].texts += size.texts;
+            sides[side_of(step)].total += size.total;
+        }
+        for (text, hits) in hits.iter().filter(|(text, _)| self.step_of[*text] != NONE) {
+            let side = &mut sides[side_of(self.step_of[*text] as usize)];
+            side.mentions += u64::from(*hits > 0);
+            side.hits += hits;
+        }
+
+        let [within, elsewhere] = sides;
+        let [from, to] = [finding.steps.start, finding.steps.end - 1].map(|step| self.steps[step].0.clone());
+        ChangedWord {
+            word: word.to_owned(),
+            change: finding.direction,
+            from,
+            to,
+            within,
+            elsewhere,
+            p: finding.ln_p.exp(),
+        }
     }
 }
 

@@ -178,7 +178,7 @@ impl Question for Find {
             format!("{}{digest}-{}-{tag}{}", items.id(key.text), key.at, HEXLOWER.encode(&key.words))
         });
         let lines = lines.into_iter().map(|(key, ConcordanceLine { left, hit, right })| {
-            let Text { id, name, fields } = items.text(key.text);
+            let Text { id, name, fields, .. } = items.text(key.text);
             LineView { document: id, name, at: key.at, left, hit, right, fields: (*fields).clone() }
         });
         Ok(LineList { phrase: self.phrase.clone(), mode, hits, lines: lines.collect(), cursor })

@@ -7,7 +7,7 @@ use crate::fields::Field;
 use crate::row_groups::{self, GroupReader, Rows};
 use crate::survey::{Lookup, Order, Take};
 use crate::{Error, ErrorKind, Syntax};
-use base::ids::JobId;
+use base::ids::{Hash, JobId};
 use base::limits;
 use parking_lot::Mutex;
 use search::{Counter, Pool, Query, Segment, Sizes, Span};
@@ -141,6 +141,29 @@ pub struct Text {
     pub name: String,
     /// Metadata, such as author and year.
     pub fields: Arc<BTreeMap<String, String>>,
+    /// What tells its copies from other texts, if that is known without reading it.
+    pub content: Option<Content>,
+}
+
+/// Equal texts of one corpus have equal contents.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Content {
+    pub(crate) digest: u64,
+    pub(crate) bytes: u64,
+}
+
+impl Content {
+    /// Adds the piece of the text that begins at `start`, and has this hash and size. The pieces may come in any order.
+    pub fn add(&mut self, start: u64, hash: Hash, bytes: u64) {
+        // A text in one piece gets the digest that it has as a row.
+        let digest = rows::Digest::of_text(hash).wrapping_mul(2 * start + 1);
+        self.join(Content { digest, bytes });
+    }
+
+    pub(crate) fn join(&mut self, other: Content) {
+        self.digest = self.digest.wrapping_add(other.digest);
+        self.bytes += other.bytes;
+    }
 }
 
 /// How [`Corpus::scan`] reads. Only a corpus that lists its texts in advance honours `start` and `stop`.

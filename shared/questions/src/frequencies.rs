@@ -11,8 +11,9 @@ use crate::row_groups::{self, Items, Task};
 use crate::survey::{Aim, Lookup, Search, count_hits};
 use crate::syntax::PortableQuery;
 use crate::{
-    Answer, Corpus, Error, ErrorKind, Options, Question, Scan, Syntax, Text, is_phrase, is_revealing,
+    Answer, Content, Corpus, Error, ErrorKind, Options, Question, Scan, Syntax, Text, is_phrase, is_revealing,
 };
+use base::ids::Hash;
 use base::limits;
 use measures::per_million;
 use search::{Query, Segment};
@@ -25,6 +26,9 @@ use words::{Mode, Table, WordMap, for_each_token, is_pair};
 
 /// A search skips most of a text, so a few searches are faster than looking at every word once.
 const SEARCHED_WORDS_MAX: usize = 8;
+
+/// Texts count as equal if they agree in their size, and in this much of each segment. Hashing all of it would slow a search down.
+const HASHED_BYTES_MAX: usize = 8 << 10;
 
 /// What a cell costs in an answer.
 const CELL_BYTES: usize = 64;
@@ -250,6 +254,15 @@ pub(crate) fn check_cells<C: Corpus>(corpus: &C, cells: usize) -> Result<(), Err
     corpus.budget().reserve(cells.saturating_mul(CELL_BYTES))
 }
 
+fn content_of(segment: &Segment) -> Content {
+    let own = segment.own();
+    let mut content = Content::default();
+    if !own.is_empty() {
+        content.add(segment.start(), Hash::of(&own[..own.len().min(HASHED_BYTES_MAX)]), own.len() as u64);
+    }
+    content
+}
+
 enum Term {
     /// Takes a search of its own.
     Pattern(Query, PortableQuery),
@@ -346,19 +359,26 @@ impl Matcher {
         }
 
         // The number of parts is not known in advance.
-        let add = |sums: &mut Vec<u64>, hits: Vec<u64>| {
+        let add = |(sums, content): &mut (Vec<u64>, Content), (hits, piece): (Vec<u64>, Content)| {
             if sums.is_empty() && !is_over(cells.fetch_add(hits.len(), Relaxed)) {
                 sums.resize(hits.len(), 0);
             }
             sums.iter_mut().zip(hits).for_each(|(sum, hits)| *sum += hits);
+            content.join(piece);
         };
         let count = |segment: &Segment| {
             corpus.budget().reserve(cells.load(Relaxed).saturating_mul(CELL_BYTES))?;
-            self.count(segment, corpus.budget())
+            Ok((self.count(segment, corpus.budget())?, content_of(segment)))
         };
         let texts = search(corpus, &self.scan, count, add)?;
         check_cells(corpus, cells.into_inner())?;
-        Ok(texts)
+
+        let identified =
+            texts.into_iter().map(|(mut text, Searched { hits: (hits, content), bytes, words })| {
+                text.content.get_or_insert(content);
+                (text, Searched { hits, bytes, words })
+            });
+        Ok(identified.collect())
     }
 
     /// Looks up single words in the word tables, and searches only for phrases. `None` if the corpus has to be scanned instead.

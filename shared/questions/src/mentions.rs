@@ -1,7 +1,7 @@
 //! The share of texts that mention a word. It is a [trend](crate::trend) in which each text counts once, however long it is.
 
 use crate::report::Block;
-use crate::trend::{Trend, TrendTable};
+use crate::trend::{Trend, TrendTable, Unit};
 use crate::{Answer, Corpus, Error, Options, Question, Syntax};
 use serde::{Deserialize, Serialize};
 use tables::Sheet;
@@ -69,13 +69,7 @@ impl Question for Mentions {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<MentionTable, C::Error> {
-        let mut tally = self.trend.search(corpus, false)?;
-        // A review of nothing but emoji is still a review.
-        tally.words.fill(1);
-        for (_, hits) in tally.hits.iter_mut().flatten() {
-            *hits = 1;
-        }
-        Ok(MentionTable { table: self.trend.tabulate(corpus, &tally)? })
+        Ok(MentionTable { table: self.trend.tabulate(corpus, Unit::Texts)? })
     }
 
     fn report<'a>(&self, answer: &'a MentionTable) -> Result<Vec<Block<'a>>, Error> {

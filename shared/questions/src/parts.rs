@@ -138,6 +138,7 @@ impl Part {
             id: format!("{}#{}-{}", text.id, self.bytes.start, self.bytes.end),
             name,
             fields: text.fields.clone(),
+            content: None,
         }
     }
 }

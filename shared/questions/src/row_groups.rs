@@ -18,7 +18,7 @@ pub use running::GroupReader;
 pub(crate) use running::{RowProbe, count, count_by_class, read_each, read_some, run};
 pub(crate) use task::{ClassKeyword, Task};
 
-use crate::Text;
+use crate::{Content, Text};
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 use search::collation::name_key;
@@ -217,6 +217,26 @@ impl Items<'_> {
 
     pub fn id(&self, index: usize) -> String {
         self.read(index, |text| text.id.clone(), RowList::shown_id)
+    }
+
+    /// Visits the index and the content of each text whose content is known, in any order.
+    pub fn for_each_content(&self, mut visit: impl FnMut(usize, Content)) {
+        for (number, text) in self.texts.iter().enumerate() {
+            if let Some(content) = text.content {
+                visit(self.index_of_text(number), content);
+            }
+        }
+
+        let Some(rows) = self.rows else { return };
+        for group in 0..rows.list.groups() {
+            let columns = rows.list.columns(group);
+            let contents = columns.digests.iter().zip(&columns.lengths);
+            for (index, (digest, bytes)) in rows.indexes_of(group).iter().zip(contents) {
+                if *index != NONE {
+                    visit(*index as usize, Content { digest: digest.text, bytes: (*bytes).into() });
+                }
+            }
+        }
     }
 
     /// The ids of these texts. If there are too many rows, their tables stand for them.

@@ -1,23 +1,24 @@
 //! Trends: the frequencies of words along one field, with a series for each value of another, and what they show.
 
+mod deck;
+mod evidence;
 mod headline;
 mod permutation;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use headline::needs_field;
-pub(crate) use permutation::SIGNIFICANCE;
 
-use crate::budget::Budget;
 use crate::corpus::check_field;
 use crate::fields::{Field, FieldName};
 use crate::frequencies::{Matcher, Tally, check_cells, join, single, split};
 use crate::report::{Block, row};
-use crate::row_groups::Item;
 use crate::{Answer, Corpus, Error, Options, Question, Syntax, is_phrase, is_revealing, list, parts};
-use headline::Sample;
+use evidence::Evidence;
+use headline::{Axis, Sample};
 use measures::{Part, per_million};
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use tables::Sheet;
 use words::Mode;
@@ -124,7 +125,7 @@ impl Question for Trend {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<TrendTable, C::Error> {
-        self.tabulate(corpus, &self.search(corpus, true)?)
+        self.tabulate(corpus, Unit::Words)
     }
 
     fn report<'a>(&self, table: &'a TrendTable) -> Result<Vec<Block<'a>>, Error> {
@@ -144,6 +145,41 @@ pub fn are_short(texts: usize, words: u64) -> bool {
     texts >= 100 && words < 300 * texts as u64
 }
 
+/// What the figures of a table count.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Unit {
+    Words,
+    /// Each text counts once, however long it is and however often it has a word.
+    Texts,
+}
+
+impl Unit {
+    /// What each text adds to a total. A review of nothing but emoji is still a review.
+    fn sizes<'a>(self, all: &'a Tally<'_>) -> Cow<'a, [u64]> {
+        match self {
+            Unit::Words => Cow::Borrowed(&all.words),
+            Unit::Texts => vec![1; all.words.len()].into(),
+        }
+    }
+
+    /// The hits of a term in each of this many classes.
+    fn hits(self, all: &Tally<'_>, term: usize, classes: &[u32], number: usize) -> Vec<u64> {
+        let counted = |(text, hits): &(usize, u64)| (*text, if self == Unit::Texts { 1 } else { *hits });
+        sums(all.hits[term].iter().map(counted), classes, number)
+    }
+}
+
+/// Adds up figures of texts by the texts' classes. Those are scattered, so the order of the texts is the fastest.
+fn sums(figures: impl Iterator<Item = (usize, u64)>, classes: &[u32], number: usize) -> Vec<u64> {
+    let mut sums = vec![0; number];
+    for (text, figure) in figures {
+        if let Some(sum) = sums.get_mut(classes[text] as usize) {
+            *sum += figure;
+        }
+    }
+    sums
+}
+
 /// A step or a group, with the indexes of its texts.
 type Named = (String, Vec<usize>);
 
@@ -156,10 +192,9 @@ struct Layout {
 }
 
 impl Layout {
-    fn new(all: &Tally<'_>, fields: &[Option<Field>; 2]) -> Layout {
+    fn new(all: &Tally<'_>, sizes: &[u64], fields: &[Option<Field>; 2]) -> Layout {
         let is_placed = |at: usize| fields.iter().flatten().all(|field| field.places(at));
-        let kept: Vec<bool> =
-            all.words.iter().enumerate().map(|(at, words)| *words > 0 && is_placed(at)).collect();
+        let kept: Vec<bool> = sizes.iter().enumerate().map(|(at, size)| *size > 0 && is_placed(at)).collect();
         let is_kept = |at: &usize| kept[*at];
         let named = |field: &Field| -> Vec<Named> {
             let groups = field.indexes().into_iter().filter_map(|(name, mut texts)| {
@@ -189,33 +224,30 @@ impl Layout {
     }
 }
 
-/// The figures of one row in each text of these steps or groups. The chapters of a novel are not independent, so they count as one.
-fn samples<'a>(compared: &'a [Named], all: &Tally<'_>, figures: Vec<Part>) -> Vec<Sample<'a>> {
-    let whole = |at: &usize| match all.items.item(*at) {
-        Item::Text(text) => parts::locate(&all.items.texts[text].id).map(|(text, _)| text),
-        Item::Row(_) => None,
-    };
-    let has_parts = all.items.texts.iter().any(|text| parts::locate(&text.id).is_some());
+/// What each term shows in these steps or groups.
+fn findings<C: Corpus>(
+    corpus: &C,
+    all: &Tally<'_>,
+    (unit, sizes): (Unit, &[u64]),
+    axis: &Axis<'_>,
+    compared: &[Named],
+) -> Result<Vec<headline::Finding>, C::Error> {
+    let compared: Vec<&Named> = compared.iter().filter(|(_, texts)| !texts.is_empty()).collect();
+    let classes = all.items.classes(compared.iter().map(|(_, texts)| texts));
+    let totals = sums(sizes.iter().copied().enumerate(), &classes, compared.len());
 
-    let mut samples = Vec::new();
-    for (name, texts) in compared.iter().filter(|(_, texts)| !texts.is_empty()) {
-        let texts = if has_parts {
-            let wholes = texts.chunk_by(|one, next| whole(one).is_some() && whole(one) == whole(next));
-            wholes.map(|parts| sum_of(parts, &figures)).collect()
-        } else {
-            texts.iter().map(|at| figures[*at]).collect()
-        };
-        samples.push(Sample { name, texts });
+    let tested = compared.iter().filter(|(name, _)| !axis.is_front_matter(name));
+    let tested: Vec<&[usize]> = tested.map(|(_, texts)| texts.as_slice()).collect();
+    let mut evidence = Evidence::new(all, &tested, axis.is_ordered, unit);
+
+    let mut findings = Vec::new();
+    for term in 0..all.hits.len() {
+        let figures = totals.iter().zip(unit.hits(all, term, &classes, compared.len()));
+        let sums = figures.map(|(words, hits)| Part { words: *words, hits });
+        let samples = compared.iter().zip(sums).map(|((name, _), sum)| Sample { name, sum }).collect();
+        findings.push(axis.find(samples, |shown| evidence.test(corpus, term, shown))?);
     }
-    samples
-}
-
-fn sum_of(texts: &[usize], figures: &[Part]) -> Part {
-    let own = texts.iter().map(|at| figures[*at]);
-    own.fold(Part { words: 0, hits: 0 }, |sum, text| Part {
-        words: sum.words + text.words,
-        hits: sum.hits + text.hits,
-    })
+    Ok(findings)
 }
 
 impl Trend {
@@ -223,36 +255,31 @@ impl Trend {
         [self.by.as_deref(), self.group.as_deref()]
     }
 
-    pub(crate) fn search<'a, C: Corpus>(
-        &self,
-        corpus: &'a C,
-        needs_sizes: bool,
-    ) -> Result<Tally<'a>, C::Error> {
+    pub(crate) fn tabulate<C: Corpus>(&self, corpus: &C, unit: Unit) -> Result<TrendTable, C::Error> {
         for field in self.fields() {
             check_field(corpus, field)?;
         }
         let syntax = Syntax { names: true, ..corpus.syntax() };
-        Matcher::new(&syntax, &split(&self.words, syntax.regex))?.tally(corpus, needs_sizes)
-    }
+        let matcher = Matcher::new(&syntax, &split(&self.words, syntax.regex))?;
+        let all = matcher.tally(corpus, unit == Unit::Words)?;
 
-    pub(crate) fn tabulate<C: Corpus>(&self, corpus: &C, all: &Tally<'_>) -> Result<TrendTable, C::Error> {
         let [by, group] = self.fields().map(|name| name.map(|name| Field::read(corpus, name)).transpose());
-        let fields = [by?, group?];
-        let layout = Layout::new(all, &fields);
-        if corpus.rows().is_some() {
-            check_cells(corpus, layout.cells.len() * all.hits.len())?;
-        }
-        Ok(self.table(&corpus.syntax(), all, &fields, layout, corpus.budget())?)
+        self.table(corpus, &all, &[by?, group?], unit)
     }
 
-    fn table(
+    fn table<C: Corpus>(
         &self,
-        syntax: &Syntax,
+        corpus: &C,
         all: &Tally<'_>,
         fields: &[Option<Field>; 2],
-        Layout { steps, groups, cells }: Layout,
-        budget: &dyn Budget,
-    ) -> Result<TrendTable, Error> {
+        unit: Unit,
+    ) -> Result<TrendTable, C::Error> {
+        let sizes = unit.sizes(all);
+        let Layout { steps, groups, cells } = Layout::new(all, &sizes, fields);
+        if corpus.rows().is_some() {
+            check_cells(corpus, cells.len() * all.hits.len())?;
+        }
+
         let kept: usize = cells.values().map(Vec::len).sum();
         let wholes: Option<BTreeSet<_>> =
             all.items.texts.iter().map(|text| Some(parts::locate(&text.id)?.0)).collect();
@@ -264,45 +291,32 @@ impl Trend {
 
         // With groups, the headline compares those.
         let compared = usize::from(groups.len() > 1);
-        let axis = headline::Axis {
+        let axis = Axis {
             field: self.fields()[compared].map(|name| FieldName::parse(name, &|_| false).name),
             has_dates: fields[compared].as_ref().is_some_and(Field::has_dates),
-            is_partial: all.words.iter().filter(|words| **words > 0).count() > kept,
+            is_partial: sizes.iter().filter(|size| **size > 0).count() > kept,
             has_parts: wholes.is_some(),
             is_ordered: ordered && groups.len() < 2,
         };
+        let found = findings(corpus, all, (unit, &sizes), &axis, [&steps, &groups][compared])?;
 
-        // The texts of a cell are scattered, so their figures are added up in the order of the texts.
         let cell_of = all.items.classes(cells.values());
-        let by_cell = |figures: &mut dyn Iterator<Item = (usize, u64)>| {
-            let mut sums = vec![0; cells.len()];
-            for (at, figure) in figures {
-                if let Some(sum) = sums.get_mut(cell_of[at] as usize) {
-                    *sum += figure;
-                }
-            }
-            sums
-        };
-
         let mut rows = Vec::new();
         let mut findings = Vec::new();
-        for (index, given) in split(&self.words, syntax.regex).into_iter().enumerate() {
+        for (term, (given, finding)) in
+            split(&self.words, corpus.syntax().regex).into_iter().zip(found).enumerate()
+        {
             let (word, pattern) = list::named(given).unwrap_or((given, given));
-            let mut figures: Vec<Part> = all.words.iter().map(|&words| Part { words, hits: 0 }).collect();
-            all.hits[index].iter().for_each(|(at, hits)| figures[*at].hits = *hits);
-            let hits =
-                by_cell(&mut figures.iter().map(|text| text.hits).enumerate().filter(|(_, hits)| *hits > 0));
-            let samples = samples([&steps, &groups][compared], all, figures);
-            findings.push((word, axis.find(samples, budget)?));
+            findings.push((word, finding));
             rows.push(TrendRow {
                 word: word.into(),
                 pattern: pattern.into(),
-                hits,
-                headline: headline::sentence(&findings[index..]),
+                hits: unit.hits(all, term, &cell_of, cells.len()),
+                headline: headline::sentence(&findings[term..]),
             });
         }
 
-        let totals = by_cell(&mut all.words.iter().copied().enumerate());
+        let totals = sums(sizes.iter().copied().enumerate(), &cell_of, cells.len());
         let points = cells.into_iter().zip(totals).map(|(((step, group), texts), total)| TrendPoint {
             step,
             group,
@@ -311,7 +325,7 @@ impl Trend {
         });
         let [steps, groups] = [steps, groups].map(|named| named.into_iter().map(|(name, _)| name).collect());
         Ok(TrendTable {
-            mode: syntax.mode,
+            mode: corpus.mode(),
             by: self.by.clone(),
             group: self.group.clone(),
             ordered,

@@ -90,7 +90,7 @@ pub struct TogetherView {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
 pub struct ZipfView {
-    /// The slope of ln(frequency) by ln(rank). `null` with fewer than two different words.
+    /// The slope of ln(frequency) by ln(rank), over the middle ranks. `null` with fewer than two different words.
     pub slope: Option<f64>,
     /// Up to 200 pairs of rank and frequency.
     pub points: Vec<[u64; 2]>,

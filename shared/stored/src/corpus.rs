@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use questions::fields::value_of;
 use questions::row_groups::{GroupReader, Rows};
 use questions::survey::{Order, Take};
-use questions::{Budget, Corpus, Count, ErrorKind, Scan, Text, vocabulary};
+use questions::{Budget, Content, Corpus, Count, ErrorKind, Scan, Text, vocabulary};
 use search::{Segment, Segmenter};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -89,6 +89,17 @@ pub trait Source: Sync {
     fn finished_count(&self, texts: &Selected) -> Result<Option<Self::Count>>;
 }
 
+/// A document without blocks is empty, or stands for rows.
+fn content_of(blocks: &[BlockRef]) -> Option<Content> {
+    let mut content = Content::default();
+    let mut start = 0;
+    for block in blocks {
+        content.add(start, block.hash, block.bytes.into());
+        start += u64::from(block.bytes);
+    }
+    (start > 0).then_some(content)
+}
+
 pub struct StoredCorpus<F> {
     source: F,
     selected: Selected,
@@ -104,9 +115,9 @@ where
     CorpusError: From<<F::Count as Count>::Error>,
 {
     pub fn new(source: F, selected: Selected) -> Self {
-        let texts = selected.documents.iter().map(|Document { id, name, .. }| {
+        let texts = selected.documents.iter().map(|Document { id, name, blocks, .. }| {
             let fields = Arc::new(selected.fields.get(id).cloned().unwrap_or_default());
-            Text { id: id.to_string(), name: name.clone(), fields }
+            Text { id: id.to_string(), name: name.clone(), fields, content: content_of(blocks) }
         });
         let threads = source.threads();
         let mut rows = selected.tables.in_order(&selected.rows, &selected.documents);

@@ -69,7 +69,7 @@ enum Steps {
     Other(fn(&mut Run) -> anyhow::Result<()>),
 }
 
-pub static SUITES: [Suite; 22] = [
+pub static SUITES: [Suite; 23] = [
     Suite {
         name: "lint",
         inputs: &[".github", "benches", "bindings", "ruff.toml", "xtask/compatibility"],
@@ -145,6 +145,19 @@ pub static SUITES: [Suite; 22] = [
         minutes: 1,
         install: &[install::snowball_data],
         steps: Steps::Tests(Page::None, "stemmers against Snowball's vocabularies"),
+    },
+    Suite {
+        name: "calibration",
+        inputs: &[
+            "shared/questions/src/chance",
+            "shared/questions/src/changes",
+            "shared/questions/src/changes.rs",
+            "shared/questions/src/trend",
+            "shared/questions/src/trend.rs",
+        ],
+        minutes: 4,
+        install: &[],
+        steps: Steps::Other(calibration),
     },
     Suite {
         name: "rounds",
@@ -306,6 +319,7 @@ fn named(name: &str) -> Result<&'static Suite, String> {
 /// The suites that run ignored tests.
 pub fn with_ignored_tests() -> impl Iterator<Item = &'static str> {
     SUITES.iter().filter(|suite| matches!(suite.steps, Steps::Tests(..))).map(|suite| suite.name).chain([
+        "calibration",
         "packages",
         "simulator",
         "trunk",
@@ -475,6 +489,16 @@ fn columnar(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
     filters::add(&mut tests, &[], &["columnar", "packed_text", "unpack"])?;
     tally.tests("Parquet and Arrow", "their readers, which the first tier leaves out", [tests]);
     tally.check("Clippy", "on those readers", || check(cargo("clippy").args(["--", "--deny", "warnings"])));
+    Ok(())
+}
+
+/// The first tier does not optimise the questions, which would make this several times as slow.
+fn calibration(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+    let optimised = "--config=profile.test.package.wordraft-questions.opt-level=1";
+    let mut tests =
+        workspace.cargo(&["test", "--locked", "--package", "wordraft-questions", "--lib", optimised]);
+    filters::add(&mut tests, &["--ignored", "--nocapture"], &["chance::calibration::"])?;
+    tally.tests("Calibration", "how often trends and changes claim something in noise", [tests]);
     Ok(())
 }
 

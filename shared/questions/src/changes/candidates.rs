@@ -1,6 +1,5 @@
 //! Chooses the words that are worth a test, from the word lists of a few dozen periods.
 
-use super::Step;
 use crate::budget::Pace;
 use crate::corpus::check_memory;
 use crate::row_groups::{Item, Items, count_by_class};
@@ -27,11 +26,12 @@ pub struct Candidates {
 /// How strongly a word's counts suggest a rise, a fall, a peak, and a steady course in either direction.
 type Hints = [f64; 4];
 
+/// `steps` has the indexes of the texts that count in each.
 pub fn find<C: Corpus>(
     corpus: &C,
     items: &Items<'_>,
     of_texts: Vec<Table>,
-    steps: &[Step],
+    steps: &[Vec<usize>],
     hidden: &Hidden,
 ) -> Result<Candidates, C::Error> {
     let periods = word_lists(corpus, items, of_texts, steps)?;
@@ -68,11 +68,10 @@ fn word_lists<C: Corpus>(
     corpus: &C,
     items: &Items<'_>,
     of_texts: Vec<Table>,
-    steps: &[Step],
+    steps: &[Vec<usize>],
 ) -> Result<Vec<Table>, C::Error> {
     let joined = steps.chunks(steps.len().div_ceil(PERIODS_MAX));
-    let periods: Vec<Vec<usize>> =
-        joined.map(|steps| steps.iter().flat_map(|(_, texts)| texts).copied().collect()).collect();
+    let periods: Vec<Vec<usize>> = joined.map(<[_]>::concat).collect();
 
     let mut of_rows = Vec::new();
     if corpus.rows().is_some() {

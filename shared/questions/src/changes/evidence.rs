@@ -1,26 +1,20 @@
 //! Tests whether the order of the texts explains where a word is frequent.
 //!
-//! Words come in bursts, so the evidence is texts and not hits: a text's score is the rank of its rate. The statistic is the sum of the
-//! scores, weighted by time or by being in a period. After a correction for thousands of words, the probabilities are too small for
-//! permutations, and a normal distribution is far off for rare words. Chernoff's bound on the tail suits both.
-//!
-//! A longer text is more likely to have any word. So texts are only compared with those of a similar length, or every word would rise when
-//! reviews get longer.
+//! Words come in bursts, so the evidence is the [scores](Strata::scores) of texts, and not hits. The statistic is the sum of the scores,
+//! weighted by time or by being in a period. After a correction for thousands of words, the probabilities are too small for permutations,
+//! and a normal distribution is far off for rare words. Chernoff's bound on the tail suits both.
 
-use super::{Direction, Step};
-use crate::trend::SIGNIFICANCE;
+use super::Direction;
+use crate::chance::SIGNIFICANCE;
+use crate::chance::strata::{Score, Strata, Stratum, Test};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// Scores are rounded to this many levels, and times to this many places, so that the bound costs the same for any number of texts.
 const LEVELS: f64 = 64.0;
 /// The search for the best exponent doubles it from the first of these to the last, and then narrows it down.
-const EXPONENTS: Range<f64> = 1e-3..1e3;
-const NARROWINGS: usize = 12;
-
-/// Texts are divided by length into strata of equal size. Smaller ones would cost more evidence than they could correct.
-const STRATUM_TEXTS_MIN: usize = 100;
-const STRATA_MAX: usize = 12;
+const EXPONENTS: Range<f64> = 1e-3..1e5;
+const NARROWINGS: usize = 8;
 
 /// The share of the texts from which a period is long.
 const LONG_PERIOD: f64 = 0.25;
@@ -34,29 +28,17 @@ pub struct Finding {
     pub direction: Direction,
     /// Those in which the word is more frequent.
     pub steps: Range<usize>,
-    /// Corrected for all words and periods.
-    pub p: f64,
+    /// The logarithm of `p`, corrected for all words and periods. In a large table, `p` itself is 0 for all clear changes.
+    pub ln_p: f64,
 }
 
-/// The places of the texts that have words.
+/// The places of the texts that are evidence.
 pub struct Timeline {
-    step_of: Vec<Option<u32>>,
-    stratum_of: Vec<u8>,
-    /// For each stratum, the number of its texts in each step.
-    strata: Vec<Vec<f64>>,
-    /// The number of texts before each step, and before the end.
-    before: Vec<usize>,
+    strata: Strata,
     /// Of each step, from 0 to 1.
     times: Vec<f64>,
     /// The runs of steps that can be a peak.
     periods: Vec<Range<usize>>,
-}
-
-/// A word's scores in one stratum.
-struct Scores {
-    mean: f64,
-    /// Less their mean, each with its number of texts.
-    centred: Weighted,
 }
 
 fn rounded(share: f64) -> f64 {
@@ -71,41 +53,30 @@ fn tally(values: impl Iterator<Item = (f64, f64)>) -> Weighted {
     weights.into_iter().map(|(bits, weight)| (f64::from_bits(bits), weight)).collect()
 }
 
-/// The stratum of each text, and the texts of each stratum by step. Texts of equal length stay together.
-fn stratify(step_of: &[Option<u32>], words: &[u64], steps: usize) -> (Vec<u8>, Vec<Vec<f64>>) {
-    let mut lengths: Vec<u64> =
-        step_of.iter().zip(words).filter_map(|(step, words)| step.and(Some(*words))).collect();
-    lengths.sort_unstable();
-    let number = (lengths.len() / STRATUM_TEXTS_MIN).clamp(1, STRATA_MAX);
-    let mut bounds: Vec<u64> = (1..number).map(|at| lengths[at * lengths.len() / number]).collect();
-    bounds.retain(|bound| *bound > lengths[0]);
-    bounds.dedup();
-
-    let stratum_of: Vec<u8> =
-        words.iter().map(|words| bounds.partition_point(|bound| bound <= words) as u8).collect();
-    let mut strata = vec![vec![0.0; steps]; bounds.len() + 1];
-    for (step, stratum) in step_of.iter().zip(&stratum_of) {
-        if let Some(step) = step {
-            strata[usize::from(*stratum)][*step as usize] += 1.0;
-        }
+/// Rounds the scores of a stratum to levels within their range, which is narrow for a frequent word in long texts.
+fn round_scores(stratum: &Stratum, scores: &mut [Score]) {
+    let [lowest, .., highest] = *scores else { return };
+    let floor = if scores.len() < stratum.texts { 0.0 } else { lowest.value };
+    let range = highest.value - floor;
+    if range > 0.0 {
+        scores
+            .iter_mut()
+            .for_each(|score| score.value = floor + rounded((score.value - floor) / range) * range);
     }
-    (stratum_of, strata)
+}
+
+/// All scores of a stratum less their mean, each with its number of texts.
+fn centred(stratum: &Stratum, scores: &[Score]) -> Weighted {
+    let mean = stratum.mean(scores);
+    let without_hits = (-mean, (stratum.texts - scores.len()) as f64);
+    tally(scores.iter().map(|score| (score.value - mean, 1.0)).chain([without_hits]))
 }
 
 impl Timeline {
-    pub fn new(steps: &[Step], words: &[u64]) -> Timeline {
-        let mut step_of = vec![None; words.len()];
-        let mut before = vec![0];
-        for (step, (_, texts)) in steps.iter().enumerate() {
-            let mut placed = before[step];
-            for text in texts.iter().filter(|text| words[**text] > 0) {
-                step_of[*text] = Some(step as u32);
-                placed += 1;
-            }
-            before.push(placed);
-        }
-
-        let texts = before[steps.len()];
+    pub fn new(strata: Strata) -> Timeline {
+        let steps = strata.steps();
+        let texts = strata.texts();
+        let before = &strata.before;
         let times = before
             .windows(2)
             .map(|ends| rounded((ends[0] + ends[1]) as f64 / (2 * texts.max(1)) as f64))
@@ -114,100 +85,69 @@ impl Timeline {
         // Lengths of 1, 2, 4 and so on. Those of one length overlap by half, and none has more than half of the texts.
         let mut periods = Vec::new();
         for length in std::iter::successors(Some(1_usize), |length| Some(length * 2))
-            .take_while(|length| *length < steps.len())
+            .take_while(|length| *length < steps)
         {
-            let starts = (0..=steps.len() - length).step_by(length.div_ceil(2));
+            let last = steps - length;
+            let starts = (0..last).step_by(length.div_ceil(2)).chain([last]);
             periods.extend(starts.map(|start| start..start + length));
         }
         periods.retain(|period| (1..=texts / 2).contains(&(before[period.end] - before[period.start])));
-
-        let (stratum_of, strata) = stratify(&step_of, words, steps.len());
-        Timeline { step_of, stratum_of, strata, before, times, periods }
-    }
-
-    pub fn texts(&self) -> usize {
-        self.before[self.times.len()]
-    }
-
-    pub fn step_of(&self, text: usize) -> Option<usize> {
-        self.step_of[text].map(|step| step as usize)
+        Timeline { strata, times, periods }
     }
 
     fn share_of(&self, steps: &Range<usize>) -> f64 {
-        (self.before[steps.end] - self.before[steps.start]) as f64 / self.texts() as f64
+        (self.strata.before[steps.end] - self.strata.before[steps.start]) as f64 / self.strata.texts() as f64
     }
 
     /// `hits` has the texts with the word. It is one of this many `tested` ones.
-    pub fn test(&self, hits: &[(usize, u64)], words: &[u64], tested: usize) -> Option<Finding> {
-        let mut observed = vec![0.0; self.times.len()];
-        let mut by_stratum = vec![Vec::new(); self.strata.len()];
-        for (text, score) in self.scores(hits, words) {
-            observed[self.step_of(text)?] += score;
-            by_stratum[usize::from(self.stratum_of[text])].push(score);
-        }
-        let scores: Vec<Scores> = by_stratum
-            .iter()
-            .zip(&self.strata)
-            .map(|(scores, texts)| Scores::of(scores, texts.iter().sum()))
-            .collect();
-
-        let in_step = |step: usize| {
-            scores.iter().zip(&self.strata).map(|(scores, texts)| scores.mean * texts[step]).sum()
-        };
-        let expected: Vec<f64> = (0..self.times.len()).map(in_step).collect();
+    pub fn test(&self, hits: &[(usize, u64)], tested: usize) -> Option<Finding> {
+        let strata = &self.strata;
+        let mut scores = strata.scores(hits, Test::Bound);
+        strata.each.iter().zip(&mut scores).for_each(|(stratum, scores)| round_scores(stratum, scores));
+        let observed = strata.observed(&scores);
+        let expected = strata.expected(&scores);
         let excesses: Vec<f64> =
             observed.iter().zip(&expected).map(|(observed, expected)| observed - expected).collect();
 
+        let with_hits = strata.each.iter().zip(&scores).filter(|(_, scores)| !scores.is_empty());
+        let scores: Vec<_> = with_hits.map(|(stratum, scores)| (stratum, centred(stratum, scores))).collect();
+        if scores.is_empty() {
+            return None;
+        }
+
         // A rise, a fall, and all peaks together each get a third of the level.
-        let corrected = |p: f64, tries: usize| 3.0 * p * (tested * tries) as f64;
+        let correction = |tries: usize| (3.0 * tested as f64 * tries as f64).ln();
+        let is_significant = |finding: &Finding| finding.ln_p < SIGNIFICANCE.ln();
         let mut best = self.trend(&excesses, &scores);
-        best.p = corrected(best.p, 1);
+        best.ln_p += correction(1);
         if let Some(steps) = self.likeliest_peak(&observed, &expected) {
             let share = self.share_of(&steps);
             let sum: f64 = observed.iter().sum();
             let excess: f64 = excesses[steps.clone()].iter().sum();
-            let p = corrected(
-                self.chance_of(excess, &scores, |step| f64::from(steps.contains(&step))),
-                self.periods.len(),
-            );
+            let ln_p = ln_chance(excess, &scores, |step| f64::from(steps.contains(&step)))
+                + correction(self.periods.len());
 
             // A long period at either end is a step in a rise or fall.
             let is_at_end = (steps.start == 0 || steps.end == self.times.len()) && share >= LONG_PERIOD;
-            if p < best.p && !(is_at_end && best.p < SIGNIFICANCE) {
-                best = Finding { direction: Direction::Peaks, steps, p };
+            if ln_p < best.ln_p && !(is_at_end && is_significant(&best)) {
+                best = Finding { direction: Direction::Peaks, steps, ln_p };
             } else if share < LONG_PERIOD && excess >= BURST * sum {
                 // Only the order of the texts is significant, but a word of the last month alone has not been rising.
-                best = Finding { direction: Direction::Peaks, steps, p: best.p };
+                best = Finding { direction: Direction::Peaks, steps, ln_p: best.ln_p };
             }
         }
-        Some(best).filter(|best| best.p < SIGNIFICANCE)
+        Some(best).filter(is_significant)
     }
 
-    /// Each text with hits, and its score. One without has the score 0, and equal rates have equal scores.
-    fn scores(&self, hits: &[(usize, u64)], words: &[u64]) -> Vec<(usize, f64)> {
-        let placed = hits.iter().filter(|(text, hits)| *hits > 0 && self.step_of(*text).is_some());
-        let mut rates: Vec<(usize, f64)> =
-            placed.map(|(text, hits)| (*text, *hits as f64 / words[*text] as f64)).collect();
-        rates.sort_by(|(_, one), (_, other)| one.total_cmp(other));
-
-        let mut below = (self.texts() - rates.len()) as f64 / 2.0;
-        for equal in rates.chunk_by_mut(|(_, one), (_, other)| one == other) {
-            let score = rounded((below + equal.len() as f64 / 2.0) / self.texts() as f64);
-            below += equal.len() as f64;
-            equal.iter_mut().for_each(|(_, rate)| *rate = score);
-        }
-        rates
-    }
-
-    fn trend(&self, excesses: &[f64], scores: &[Scores]) -> Finding {
+    fn trend(&self, excesses: &[f64], scores: &[(&Stratum, Weighted)]) -> Finding {
         let drift: f64 = excesses.iter().zip(&self.times).map(|(excess, time)| excess * time).sum();
-        let p = self.chance_of(drift.abs(), scores, |step| self.times[step] * drift.signum());
+        let ln_p = ln_chance(drift.abs(), scores, |step| self.times[step] * drift.signum());
 
         let last = self.times.len() - 1;
         let middle = self.times.partition_point(|time| *time < 0.5).clamp(1, last);
         let (direction, steps) =
             if drift > 0.0 { (Direction::Rises, middle..last + 1) } else { (Direction::Falls, 0..middle) };
-        Finding { direction, steps, p }
+        Finding { direction, steps, ln_p }
     }
 
     /// By Poisson's log-likelihood, which costs little.
@@ -223,41 +163,30 @@ impl Timeline {
         let surprises = self.periods.iter().map(|steps| (surprise(steps), steps));
         surprises.max_by(|(one, _), (other, _)| one.total_cmp(other)).map(|(_, steps)| steps.clone())
     }
-
-    /// Bounds the probability that the weighted scores are this far above their mean, if each stratum's texts are in random order.
-    fn chance_of(&self, excess: f64, scores: &[Scores], weight_of: impl Fn(usize) -> f64) -> f64 {
-        let mut strata = Vec::new();
-        for (scores, texts) in scores.iter().zip(&self.strata) {
-            let all: f64 = texts.iter().sum();
-            let shares = texts.iter().enumerate().filter(|(_, texts)| **texts > 0.0);
-            let mut weights = tally(shares.map(|(step, texts)| (weight_of(step), texts / all)));
-            let mean: f64 = weights.iter().map(|(weight, share)| weight * share).sum();
-            weights.iter_mut().for_each(|(weight, _)| *weight -= mean);
-            strata.push((&scores.centred, weights));
-        }
-
-        // Drawing without replacement widens the sum by this factor, since the weights cannot all be alike.
-        let texts = self.texts() as f64;
-        tail(&strata, excess * ((texts - strata.len() as f64) / texts).sqrt())
-    }
 }
 
-impl Scores {
-    /// The other texts have the score 0.
-    fn of(with_hits: &[f64], texts: f64) -> Scores {
-        let mean = with_hits.iter().sum::<f64>() / texts;
-        let without_hits = (-mean, texts - with_hits.len() as f64);
-        Scores {
-            mean,
-            centred: tally(with_hits.iter().map(|score| (score - mean, 1.0)).chain([without_hits])),
-        }
+/// Bounds the logarithm of the probability that the weighted scores are this far above their mean, if each stratum's texts are in random
+/// order. `scores` has the strata with hits, and their [`centred`] scores.
+fn ln_chance(excess: f64, scores: &[(&Stratum, Weighted)], weight_of: impl Fn(usize) -> f64) -> f64 {
+    let mut strata = Vec::new();
+    for (stratum, scores) in scores {
+        let all = stratum.texts as f64;
+        let mut weights =
+            tally(stratum.cells.iter().map(|(step, texts)| (weight_of(*step), *texts as f64 / all)));
+        let mean: f64 = weights.iter().map(|(weight, share)| weight * share).sum();
+        weights.iter_mut().for_each(|(weight, _)| *weight -= mean);
+        strata.push((scores, weights));
     }
+
+    // Drawing without replacement widens the sum by this factor, since the weights cannot all be alike.
+    let texts = scores.iter().map(|(stratum, _)| stratum.texts).sum::<usize>() as f64;
+    ln_tail(&strata, excess * ((texts - strata.len() as f64) / texts).sqrt())
 }
 
-/// Bounds the probability that the sum of each score times a random weight of its stratum reaches `observed`.
+/// Bounds the logarithm of the probability that the sum of each score times a random weight of its stratum reaches `observed`.
 ///
 /// Scores are counted by texts, and weights by their probabilities. Both have the mean 0.
-fn tail(strata: &[(&Weighted, Weighted)], observed: f64) -> f64 {
+fn ln_tail(strata: &[(&Weighted, Weighted)], observed: f64) -> f64 {
     let log_bound = |exponent: f64| {
         let mut sum = -exponent * observed;
         for (scores, weights) in strata {
@@ -275,9 +204,16 @@ fn tail(strata: &[(&Weighted, Weighted)], observed: f64) -> f64 {
 
     // The bound is convex in its exponent.
     let mut high = EXPONENTS.start;
-    while high < EXPONENTS.end && log_bound(2.0 * high) < log_bound(high) {
+    let mut lowest = log_bound(high);
+    while high < EXPONENTS.end {
+        let next = log_bound(2.0 * high);
+        if next >= lowest {
+            break;
+        }
         high *= 2.0;
+        lowest = next;
     }
+
     let mut range = high / 2.0..high * 2.0;
     for _ in 0..NARROWINGS {
         let third = (range.end - range.start) / 3.0;
@@ -287,5 +223,5 @@ fn tail(strata: &[(&Weighted, Weighted)], observed: f64) -> f64 {
             range.start += third;
         }
     }
-    log_bound(range.start).exp().min(1.0)
+    log_bound(range.start.midpoint(range.end)).min(lowest).min(0.0)
 }

@@ -10,12 +10,18 @@ fn finding(
     tested: usize,
     hits: impl Fn(&mut Rng, usize, u64) -> u64,
 ) -> Option<Finding> {
-    let named: Vec<Step> =
-        (0..steps).map(|step| (step.to_string(), (step * texts..(step + 1) * texts).collect())).collect();
     let words: Vec<u64> = (0..steps * texts).map(|_| 100 << rng.below(5)).collect();
     let hits: Vec<_> =
         words.iter().enumerate().map(|(text, words)| (text, hits(rng, text / texts, *words))).collect();
-    Timeline::new(&named, &words).test(&hits, &words, tested)
+    timeline(steps, words).test(&hits, tested)
+}
+
+/// Each step has the same number of texts.
+fn timeline(steps: usize, words: Vec<u64>) -> Timeline {
+    let texts = words.len() / steps;
+    let steps: Vec<Vec<usize>> =
+        (0..steps).map(|step| (step * texts..(step + 1) * texts).collect()).collect();
+    Timeline::new(Strata::new(&steps, words))
 }
 
 fn chance(rng: &mut Rng, per_thousand: u64) -> u64 {
@@ -65,15 +71,13 @@ fn chance_passes_for_a_change_at_most_one_time_in_twenty() {
 #[test]
 fn a_word_does_not_rise_because_the_texts_get_longer() {
     let rng = &mut Rng::from_u64(3);
-    let steps: Vec<Step> =
-        (0..10).map(|step| (step.to_string(), (step * 150..(step + 1) * 150).collect())).collect();
     let words: Vec<u64> = (0..1500).map(|text| 8 + text / 150 * 5 + rng.below(4)).collect();
-    let timeline = Timeline::new(&steps, &words);
+    let timeline = timeline(10, words.clone());
 
     for _ in 0..50 {
         let mut draw = |words: &u64| (0..*words).map(|_| chance(rng, 10)).sum();
         let hits: Vec<(usize, u64)> = words.iter().map(&mut draw).enumerate().collect();
-        assert!(timeline.test(&hits, &words, 50).is_none());
+        assert!(timeline.test(&hits, 50).is_none());
     }
 }
 

@@ -312,14 +312,19 @@ impl RowList {
     /// A row as an answer shows it.
     pub fn text(&self, slot: Slot) -> Text {
         let (table, row) = self.row(slot);
-        Text { id: self.shown_id(slot), name: table.name_of(row), fields: Arc::new(table.fields_of(row)) }
+        Text {
+            id: self.shown_id(slot),
+            name: table.name_of(row),
+            fields: Arc::new(table.fields_of(row)),
+            content: None,
+        }
     }
 
     /// A table as an answer shows it in place of its rows.
     pub(crate) fn table_text(&self, table: usize) -> Text {
         let SourceTable { table, path, .. } = &self.tables[table];
         let id = path.clone().unwrap_or_else(|| table.id.to_string());
-        Text { id, name: table.name.clone(), fields: Arc::new(table.fields.clone()) }
+        Text { id, name: table.name.clone(), fields: Arc::new(table.fields.clone()), content: None }
     }
 
     pub(super) fn sort_key(&self, slot: Slot) -> order::Key {

@@ -193,7 +193,7 @@ fn corpora(rng: &mut Rng, mode: Mode) -> [Memory; 2] {
         let name = pick(rng, &["a.txt", "b.csv, row 9", "c.txt", "z.txt"]).to_owned();
         let fields = Arc::new([("stars".to_owned(), "1".to_owned())].into());
         others.push((
-            Text { id: DocumentId::from_bytes([100 + number; 10]).to_string(), name, fields },
+            Text { id: DocumentId::from_bytes([100 + number; 10]).to_string(), name, fields, content: None },
             text(rng, "1"),
         ));
     }

@@ -2,17 +2,17 @@
 //!
 //! A claim about groups or periods needs the [permutation test](super::permutation). A peak in one text is a fact about that text alone.
 
-use super::permutation::{self, Effect, SIGNIFICANCE};
+use super::permutation::Effect;
+use crate::chance::SIGNIFICANCE;
 use crate::fields::number_of;
 use crate::parts::FRONT_MATTER;
 use crate::report::counted;
-use crate::{Budget, Error};
 use measures::Part;
 
-/// The texts of one step or group. All have words.
+/// One step or group that has words.
 pub struct Sample<'a> {
     pub name: &'a str,
-    pub texts: Vec<Part>,
+    pub sum: Part,
 }
 
 /// What the samples are.
@@ -39,8 +39,18 @@ pub fn has_higher_rate(one: Part, other: Part) -> bool {
 }
 
 impl Axis<'_> {
-    pub fn find(&self, mut samples: Vec<Sample<'_>>, budget: &dyn Budget) -> Result<Finding, Error> {
-        let hits: u64 = samples.iter().map(|sample| sum(&sample.texts).hits).sum();
+    /// A title page or a table of contents does not count as a peak.
+    pub fn is_front_matter(&self, name: &str) -> bool {
+        self.has_parts && name.ends_with(FRONT_MATTER)
+    }
+
+    /// `test` gets the sums of the samples that are not front matter.
+    pub fn find<E>(
+        &self,
+        mut samples: Vec<Sample<'_>>,
+        test: impl FnOnce(&[Part]) -> Result<Option<Effect>, E>,
+    ) -> Result<Finding, E> {
+        let hits: u64 = samples.iter().map(|sample| sample.sum.hits).sum();
         let scope = if self.is_partial { " in the texts shown" } else { "" };
         if hits == 0 {
             return Ok(("does not", format!("occur{scope}")));
@@ -48,9 +58,8 @@ impl Axis<'_> {
             return Ok(("occurs", counted(hits, "time") + scope));
         }
 
-        // A title page or a table of contents does not count as a peak.
-        samples.retain(|sample| !(self.has_parts && sample.name.ends_with(FRONT_MATTER)));
-        let sums: Vec<Part> = samples.iter().map(|sample| sum(&sample.texts)).collect();
+        samples.retain(|sample| !self.is_front_matter(sample.name));
+        let sums: Vec<Part> = samples.iter().map(|sample| sample.sum).collect();
         if sum(&sums).hits == 0 {
             return Ok(("occurs", "only in the front matter".into()));
         }
@@ -62,7 +71,7 @@ impl Axis<'_> {
             (if is_highest { PEAK } else { "stands out" }, self.place(&samples[at]))
         };
         let span = |first: usize, last: usize| format!("from {} to {}", label(first), label(last));
-        Ok(match permutation::test(&samples, self.is_ordered, budget)? {
+        Ok(match test(&sums)? {
             Some(Effect::Rise) => ("rises", span(0, samples.len() - 1)),
             Some(Effect::Fall) => ("falls", span(0, samples.len() - 1)),
             Some(Effect::Peak(steps)) if steps.len() == 1 => peak(steps.start),

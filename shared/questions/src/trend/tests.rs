@@ -1,7 +1,8 @@
 use super::*;
 use crate::budget::Unlimited;
+use crate::chance::strata::{Strata, Test};
 use crate::row_groups::Items;
-use crate::testing::ask;
+use crate::testing::{Strings, ask};
 use crate::{Analysis, Text};
 use base::rng::Rng;
 
@@ -18,9 +19,7 @@ fn trend(texts: &[(u64, u64)], parties: Option<usize>) -> TrendTable {
         hits: vec![texts.iter().map(|(_, hits)| *hits).enumerate().collect()],
     };
     let fields = [Some(Field::plain(years)), parties.map(Field::plain)];
-    question
-        .table(&Syntax::plain(Mode::Words), &all, &fields, Layout::new(&all, &fields), &Unlimited)
-        .unwrap()
+    question.table(&Strings(Mode::Words, &[]), &all, &fields, Unit::Words).unwrap()
 }
 
 /// Texts of very different lengths, whose rates differ up to a hundredfold by chance.
@@ -87,20 +86,42 @@ fn a_broad_peak_is_named_as_a_period() {
     assert_eq!(trend(&texts, None).headline, "“w” is more frequent from 1910 to 1919");
 }
 
+/// Whether a word with this chance in each step, per thousand, gets a claim. Each step has this many texts.
+fn is_claimed(rng: &mut Rng, [steps, texts]: [usize; 2], chance: impl Fn(u64) -> u64) -> bool {
+    let indexes: Vec<Vec<usize>> =
+        (0..steps).map(|step| (step * texts..(step + 1) * texts).collect()).collect();
+    let mut shown = vec![Part { words: texts as u64, hits: 0 }; steps];
+    let mut hits = Vec::new();
+    for text in (0..steps * texts).filter(|text| rng.below(1000) < chance((text / texts) as u64)) {
+        hits.push((text, 1));
+        shown[text / texts].hits += 1;
+    }
+    let strata = Strata::new(&indexes, vec![1; steps * texts]);
+    permutation::test(&strata, &hits, &shown, true, &Unlimited).unwrap().is_some()
+}
+
 #[test]
 fn many_texts_are_tested_as_strictly_as_few() {
-    let mut rng = Rng::from_u64(1);
-    let mut is_claimed = |extra: u64| {
-        let mut month = |month: u64| {
-            (0..1000)
-                .map(|_| Part { words: 1, hits: u64::from(rng.below(1000) < 50 + extra * month) })
-                .collect()
-        };
-        let samples: Vec<_> = (0..12).map(|at| Sample { name: "", texts: month(at) }).collect();
-        permutation::test(&samples, true, &Unlimited).unwrap().is_some()
+    let rng = &mut Rng::from_u64(1);
+    // The more frequent word is dealt out in pieces.
+    for usual in [50, 300] {
+        // 10 are allowed, and their standard deviation is 3.
+        let claims = (0..200).filter(|_| is_claimed(rng, [12, 1000], |_| usual)).count();
+        assert!((2..=19).contains(&claims), "{claims}");
+    }
+    assert!((0..20).all(|_| is_claimed(rng, [12, 1000], |month| 50 + 4 * month)));
+}
+
+#[test]
+fn pieces_are_used_only_if_the_steps_span_many() {
+    let uses_pieces = |steps: usize| {
+        let texts = 20_000 / steps;
+        let indexes: Vec<Vec<usize>> =
+            (0..steps).map(|step| (step * texts..(step + 1) * texts).collect()).collect();
+        let strata = Strata::new(&indexes, vec![1; 20_000]);
+        let scores =
+            strata.scores(&(0..20_000).map(|text| (text, 1)).collect::<Vec<_>>(), Test::Permutations);
+        matches!(deck::decks(&strata, &scores, &mut Rng::from_u64(1))[..], [deck::Deck::Pieces { .. }])
     };
-    // 10 are allowed, and their standard deviation is 3.
-    let claims = (0..200).filter(|_| is_claimed(0)).count();
-    assert!((2..=19).contains(&claims), "{claims}");
-    assert!((0..20).all(|_| is_claimed(4)));
+    assert_eq!([20, 4000].map(uses_pieces), [true, false]);
 }

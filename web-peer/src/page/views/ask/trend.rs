@@ -269,7 +269,7 @@ pub fn Trend(props: &Props) -> Html {
                 { offer("trend chart", chart, &shorten(&counted.sentence(), 260)) }
                 { counted.ticks(&on_words).unwrap_or_else(|| forms(found)) }
                 if chart.title.contains("no clear") {
-                    <p class="quiet">{ "“No clear” means that chance, or a few texts, could explain the differences." }</p>
+                    <p class="quiet">{ "“No clear” means that chance, a few texts, copies or the texts’ lengths could explain the differences." }</p>
                 }
                 if by.is_empty() && !is_divided && !address::only_watches() {
                     <p class="quiet">{ "Select one text to see its chapters, or enter years in the list of texts to see a timeline." }</p>

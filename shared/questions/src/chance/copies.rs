@@ -1,0 +1,88 @@
+//! Keeps one of each set of equal texts as evidence. Retweets, spam and form letters were written only once.
+
+use crate::Content;
+use crate::row_groups::{Items, NONE};
+use base::rng::Rng;
+
+/// Many people write the same short answer, such as "too expensive", without copying each other. Such an answer has at most this size, …
+const ANSWER_BYTES_MAX: u64 = 24;
+/// … makes up at least this share of the texts, …
+const ANSWER_SHARE_MIN: f64 = 0.01;
+/// … and is not confined to a period or group that has only this share of them.
+const BURST_SHARE_MAX: f64 = 1.0 / 3.0;
+
+/// With this many slots for each text, few different texts share one.
+const SLOTS_PER_TEXT: usize = 16;
+
+const SEED: u64 = 1;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Placed {
+    content: Content,
+    step: usize,
+    text: usize,
+}
+
+/// Takes the indexes of each step's texts, and returns those that count as evidence.
+pub fn leave_out(items: &Items<'_>, steps: &[&[usize]], is_ordered: bool) -> Vec<Vec<usize>> {
+    let mut step_of = vec![NONE; items.len()];
+    let mut before = vec![0];
+    for (step, texts) in steps.iter().enumerate() {
+        texts.iter().for_each(|text| step_of[*text] = step as u32);
+        before.push(before[step] + texts.len());
+    }
+
+    let mut suspects = suspects(items, &step_of);
+    suspects.sort_unstable();
+    let mut sets: Vec<&[Placed]> = suspects.chunk_by(|one, next| one.content == next.content).collect();
+    sets.retain(|equal| are_copies(equal, &before, is_ordered));
+    // Files and stored texts can have different digests, which must not change the answer.
+    sets.sort_unstable_by_key(|equal| equal[0].text);
+
+    // Always keeping the first copy would make the words of repeated texts fall.
+    let mut rng = Rng::from_u64(SEED);
+    for equal in sets {
+        let step = equal[rng.below(equal.len() as u64) as usize].step;
+        let kept = equal[equal.partition_point(|copy| copy.step < step)];
+        equal.iter().filter(|copy| **copy != kept).for_each(|copy| step_of[copy.text] = NONE);
+    }
+
+    let mut originals: Vec<Vec<usize>> = steps.iter().map(|texts| texts.to_vec()).collect();
+    originals.iter_mut().for_each(|texts| texts.retain(|text| step_of[*text] != NONE));
+    originals
+}
+
+/// The texts whose digests share a slot with another. Sorting all texts would take longer than searching them.
+fn suspects(items: &Items<'_>, step_of: &[u32]) -> Vec<Placed> {
+    let words = (items.len() * SLOTS_PER_TEXT / 64).next_power_of_two();
+    let slot_of =
+        |content: Content| ((content.digest >> 6) as usize & (words - 1), 1 << (content.digest & 63));
+
+    let mut taken = vec![0_u64; words];
+    let mut shared = vec![0_u64; words];
+    items.for_each_content(|_, content| {
+        let (word, bit) = slot_of(content);
+        shared[word] |= taken[word] & bit;
+        taken[word] |= bit;
+    });
+
+    let mut suspects = Vec::new();
+    items.for_each_content(|text, content| {
+        let (word, bit) = slot_of(content);
+        if shared[word] & bit != 0 && step_of[text] != NONE {
+            suspects.push(Placed { content, step: step_of[text] as usize, text });
+        }
+    });
+    suspects
+}
+
+/// `equal` is sorted by step. `before` has the number of texts before each step, and before the end.
+fn are_copies(equal: &[Placed], before: &[usize], is_ordered: bool) -> bool {
+    let [first, .., last] = equal else { return false };
+    let share = |texts: usize| texts as f64 / before[before.len() - 1] as f64;
+
+    let is_common_answer = first.content.bytes <= ANSWER_BYTES_MAX && share(equal.len()) >= ANSWER_SHARE_MIN;
+    let is_one_period = is_ordered || first.step == last.step;
+    let is_burst = is_one_period && share(before[last.step + 1] - before[first.step]) <= BURST_SHARE_MAX;
+    !is_common_answer || is_burst
+}

@@ -1,0 +1,122 @@
+//! Turns the texts of a trend into independent pieces of evidence, and tests each word on them.
+
+use super::Unit;
+use super::permutation::{self, Effect};
+use crate::chance::copies;
+use crate::chance::strata::Strata;
+use crate::frequencies::Tally;
+use crate::row_groups::{self, Item, Items, Task};
+use crate::{Corpus, parts};
+use measures::Part;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+pub struct Evidence<'a> {
+    all: &'a Tally<'a>,
+    is_ordered: bool,
+    /// The indexes of the texts that count in each step.
+    steps: Vec<Vec<usize>>,
+    /// The parts that count with an earlier part of their text, each with the index of that.
+    joined: BTreeMap<usize, usize>,
+    /// For mentions: the texts regardless of their lengths.
+    unmeasured: Option<Strata>,
+    /// The texts by their numbers of words, once a test has needed those.
+    measured: Option<Strata>,
+}
+
+impl<'a> Evidence<'a> {
+    /// `compared` has the indexes of the texts in each step or group.
+    pub fn new(all: &'a Tally<'a>, compared: &[&[usize]], is_ordered: bool, unit: Unit) -> Evidence<'a> {
+        let mut steps = copies::leave_out(&all.items, compared, is_ordered);
+        let joined = join_parts(&all.items, &mut steps);
+
+        let mut evidence = Evidence { all, is_ordered, steps, joined, unmeasured: None, measured: None };
+        if unit == Unit::Texts {
+            evidence.unmeasured = Some(evidence.stratify(vec![1; all.items.len()]));
+        }
+        evidence
+    }
+
+    /// Returns the effect of a term, if it is significant. `shown` has the figures of the table for each step.
+    pub fn test<C: Corpus>(
+        &mut self,
+        corpus: &C,
+        term: usize,
+        shown: &[Part],
+    ) -> Result<Option<Effect>, C::Error> {
+        let hits = &self.all.hits[term];
+        let is_ordered = self.is_ordered;
+        let test = |strata: &Strata, hits: &[(usize, u64)]| {
+            permutation::test(strata, hits, shown, is_ordered, corpus.budget())
+        };
+
+        // The share of mentions has to differ, and the lengths must not explain that. Only the second test needs all words of the rows.
+        if let Some(strata) = &self.unmeasured {
+            let mentions: Vec<_> = hits.iter().map(|(text, _)| (*text, 1)).collect();
+            if test(strata, &self.of_wholes(&mentions))?.is_none() {
+                return Ok(None);
+            }
+        }
+
+        let strata = match self.measured.take() {
+            Some(strata) => strata,
+            None => self.stratify(self.lengths(corpus)?),
+        };
+        let hits = self.of_wholes(hits);
+        Ok(test(self.measured.insert(strata), &hits)?)
+    }
+
+    /// The number of words in each text. A search for mentions has not counted those of rows.
+    fn lengths<C: Corpus>(&self, corpus: &C) -> Result<Vec<u64>, C::Error> {
+        let mut lengths = self.all.words.clone();
+        if self.unmeasured.is_some() {
+            let task = Task::Tally { patterns: Vec::new(), words: Vec::new(), needs_sizes: true };
+            for (index, words) in row_groups::run(corpus, &task, None)?.sizes {
+                lengths[index as usize] = words.into();
+            }
+        }
+        Ok(lengths)
+    }
+
+    fn stratify(&self, mut lengths: Vec<u64>) -> Strata {
+        for (part, first) in &self.joined {
+            lengths[*first] += lengths[*part];
+        }
+        Strata::new(&self.steps, lengths)
+    }
+
+    /// Adds up the hits of the parts that count as one text.
+    fn of_wholes<'h>(&self, hits: &'h [(usize, u64)]) -> Cow<'h, [(usize, u64)]> {
+        if self.joined.is_empty() {
+            return hits.into();
+        }
+        let mut sums = BTreeMap::new();
+        for (text, hits) in hits {
+            *sums.entry(*self.joined.get(text).unwrap_or(text)).or_default() += hits;
+        }
+        sums.into_iter().collect()
+    }
+}
+
+/// The chapters of a novel are not independent, so the first in each step stands for the others. Returns those, each with the first.
+fn join_parts(items: &Items<'_>, steps: &mut [Vec<usize>]) -> BTreeMap<usize, usize> {
+    let mut joined = BTreeMap::new();
+    if items.texts.iter().all(|text| parts::locate(&text.id).is_none()) {
+        return joined;
+    }
+
+    let whole = |index: usize| match items.item(index) {
+        Item::Text(text) => parts::locate(&items.texts[text].id).map(|(text, _)| text),
+        Item::Row(_) => None,
+    };
+    for texts in steps {
+        texts.dedup_by(|part, first| {
+            let is_same_text = whole(*part).is_some() && whole(*part) == whole(*first);
+            if is_same_text {
+                joined.insert(*part, *first);
+            }
+            is_same_text
+        });
+    }
+    joined
+}
