@@ -25,7 +25,7 @@ const PERMUTED_SAMPLE_SHARE: f64 = 1.0 / 3.0;
 const CUT_TEXTS_MIN: usize = 400;
 const CUT_SEED: u64 = 1;
 
-/// What scores are for.
+/// The kind of test that takes the scores.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Test {
     Permutations,
