@@ -11,7 +11,7 @@ mod span;
 
 pub use condition::{Condition, has_condition};
 pub use others::UsedFields;
-pub use quoted::{Quoted, comparison, equality, quoted_equality, split};
+pub use quoted::{Quoted, comparison, equality, operator_at, quoted_equality, split};
 pub use room::RoomFields;
 
 use serde::{Deserialize, Serialize};

@@ -62,7 +62,7 @@ impl<'a> Quoted<'a> {
 }
 
 /// The position of a condition's operator. A name in quotes may have such signs too.
-pub(super) fn operator_at(condition: &str) -> Option<usize> {
+pub fn operator_at(condition: &str) -> Option<usize> {
     let mut rest = condition;
     if Quoted::read(condition).is_some() {
         take_string(&mut rest);

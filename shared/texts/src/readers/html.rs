@@ -175,6 +175,11 @@ impl Page {
     fn close(&mut self, at: usize, out: &mut dyn Layout) -> Result<(), Refusal> {
         for element in self.open.drain(at..).rev() {
             self.styles.leave();
+            match &*element.name {
+                "tr" => out.close_row(),
+                "thead" | "tbody" | "tfoot" => out.close_section(),
+                _ => {}
+            }
             if !element.is_block || self.is_initial && !is_block(&element.name) {
                 continue;
             }

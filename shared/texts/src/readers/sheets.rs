@@ -133,17 +133,17 @@ impl<'a, 'b> Table<'a, 'b> {
         if text.is_empty() {
             return Ok(());
         }
-        if is_error(text) {
-            if !self.is_skipping {
-                self.grid.records.missing_value(text);
-            }
-            return Ok(());
-        }
         if column >= limits::SHEET_COLUMNS_MAX {
             return Err(Refusal::TooLarge {
                 what: "sheet",
                 max: format!("{} columns", limits::SHEET_COLUMNS_MAX),
             });
+        }
+        if is_error(text) {
+            if !self.is_skipping {
+                self.grid.records.missing_value(text);
+            }
+            return Ok(());
         }
         self.row_bytes += text.len();
         check_size("row", self.row_bytes, limits::XML_BYTES_MAX)?;

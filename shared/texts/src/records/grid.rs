@@ -140,6 +140,10 @@ pub trait Layout {
     fn heading(&mut self, _heading: base::headings::Heading) {}
     /// Says how the current cell is merged with others.
     fn span(&mut self, _span: Span) {}
+    /// Says that a row of HTML is about to end, which may have no cells.
+    fn close_row(&mut self) {}
+    /// Says that the head, a body or the foot of a table has ended. No cell reaches beyond that.
+    fn close_section(&mut self) {}
 }
 
 /// Assembles the rows of a document's tables, and discards the text around them.
@@ -222,5 +226,14 @@ impl Layout for Cells<'_, '_> {
 
     fn span(&mut self, span: Span) {
         self.span = Some(span);
+    }
+
+    fn close_row(&mut self) {
+        let is_covered = self.free_from.iter().any(|row| self.rows < *row);
+        self.rows += usize::from(self.row.is_empty() && is_covered);
+    }
+
+    fn close_section(&mut self) {
+        self.free_from.clear();
     }
 }

@@ -2,6 +2,8 @@
 
 mod levels;
 
+pub(super) use levels::LEVELS_MAX;
+
 use super::{Name, Records, surveys};
 use crate::input::Remark;
 use levels::IsMergedDown;

@@ -33,7 +33,11 @@ impl Merges {
     /// Whether a cell of the row `upper` covers one of the row `lower`, which has these `cells`.
     pub fn join(&self, upper: usize, lower: usize, cells: &[String]) -> bool {
         let covers = |merge: &Merge| {
-            lower < upper.saturating_add(merge.rows) && cells.get(merge.column).is_none_or(String::is_empty)
+            // A longer range is a box beside the table. Word does not say where a range ends.
+            let may_be_name = merge.rows <= super::header::LEVELS_MAX || merge.rows == usize::MAX;
+            may_be_name
+                && lower < upper.saturating_add(merge.rows)
+                && cells.get(merge.column).is_none_or(String::is_empty)
         };
         self.pending
             .iter()

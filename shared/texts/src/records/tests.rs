@@ -157,6 +157,30 @@ mod delimited {
     }
 
     #[test]
+    fn neither_a_record_nor_a_remark_is_a_level_of_the_header() {
+        let unsure = "name,text,Rating,Rating\nAnn,a,Don't know,Don't know\nBob,b,4,5\nCy,c,2,3\n";
+        check("a.csv", unsure, "text", "a|b|c");
+        let exported = "Exported,2024-05-01\nid,day,Rating,Rating,text\n1,3,4,5,a\n";
+        assert_eq!(fields("a.csv", exported, "text"), ["id=1 day=3 Rating=4 Rating (2)=5"]);
+    }
+
+    #[test]
+    fn a_cell_spans_rows_without_cells_but_no_sections() {
+        let covered =
+            "<table><tr><th>id<th>text<tr><td rowspan=2>1<td rowspan=2>a</tr><tr></tr><tr><td>2<td>b</table>";
+        check("a.html", covered, "text", "a|b");
+        let head =
+            "<table><thead><tr><th rowspan=2>id<th>text</thead><tbody><tr><td>1<td>a<tr><td>2<td>b</table>";
+        check("a.html", head, "text", "a|b");
+    }
+
+    #[test]
+    fn comparisons_in_a_cell_are_no_html() {
+        let cell = "we used x<a with n=30 and y>b";
+        check("a.csv", &format!("id,text\n1,{cell}\n"), "text", cell);
+    }
+
+    #[test]
     fn joined_files_keep_their_columns() {
         let joined = "id,text\n1,a\n\u{FEFF}\"id\",\"text\"\n2,b\ntext,id\nc,3\nid,new,text\n4,x,d\n";
         assert_eq!(check("a.csv", joined, "text", "a|b|c|d"), []);

@@ -5,7 +5,7 @@ use super::dates::{remark, with_order};
 use super::fields::{Field, VALUES_MAX, Value, written};
 use base::ids::DocumentId;
 use questions::fields::{FieldName, Scale, compare_codes};
-use questions::selection::{Quoted, comparison, split};
+use questions::selection::{Quoted, comparison, operator_at, split};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use texts::dates::DateOrder;
@@ -70,7 +70,8 @@ impl<'a> Clause<'a> {
     /// The condition for all other texts, also for those without the field, if there is one.
     pub fn negated(&self) -> Option<String> {
         let condition = self.value.condition.as_ref().filter(|_| matches!(self.test, Test::OneOf(_)))?;
-        Some(condition.replacen('=', "!=", 1))
+        let (name, rest) = condition.split_at(operator_at(condition)?);
+        Some(format!("{name}!{rest}"))
     }
 }
 

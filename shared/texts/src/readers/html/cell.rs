@@ -37,7 +37,8 @@ impl Tag {
             name: name.to_ascii_lowercase(),
             is_closing: inside.starts_with('/'),
             is_self_closing: inside.ends_with('/'),
-            has_values: attributes.contains('='),
+            // Prose such as `x<a with n=30 and y>b` begins with a word.
+            has_values: attributes.split_ascii_whitespace().next().is_some_and(|first| first.contains('=')),
             has_words: !attributes.trim().is_empty(),
         })
     }

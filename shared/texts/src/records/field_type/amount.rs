@@ -42,7 +42,7 @@ impl DecimalMark {
 
 #[derive(Clone, Copy)]
 pub struct Amount<'a> {
-    is_negative: bool,
+    pub is_negative: bool,
     /// The currency before the digits, if any.
     pub currency: &'a str,
     /// The digits with the signs between them.

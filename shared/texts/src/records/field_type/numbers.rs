@@ -162,8 +162,12 @@ impl Notation {
 
 /// The `65 years` of `65+ years` and of `65 years or more`.
 fn without_open_end(amount: Amount<'_>) -> Option<Amount<'_>> {
-    let worded =
-        || [" or more", " or older", " and over"].iter().find_map(|end| amount.rest.strip_suffix(end));
+    let worded = || {
+        let (unit, end) = amount.rest.split_once(" or ").or_else(|| amount.rest.split_once(" and "))?;
+        let (word, later_unit) = end.split_at(end.find(' ').unwrap_or(end.len()));
+        let is_open = matches!(word, "more" | "older" | "over" | "above" | "up" | "higher");
+        is_open.then_some(if unit.is_empty() { later_unit } else { unit })
+    };
     Some(amount.with_rest(amount.rest.strip_prefix('+').or_else(worded)?))
 }
 
@@ -173,16 +177,18 @@ fn end_of_range(first: Amount<'_>) -> Option<&str> {
     ["-", "–", "to ", "bis "].iter().find_map(|word| rest.strip_prefix(word)).map(str::trim_start)
 }
 
-/// Whether a whole number has a label that is set off, as in `5 - Excellent` and `1 (poor)`, or a subdivision, as in `7a`.
+/// Whether a whole number has a label that is set off, as in `5 - Excellent` and `1 (poor)`, a subdivision, as in `7a`, or the ending of `2nd`.
 fn has_label(amount: Amount<'_>) -> bool {
     let rest = amount.rest.trim_start();
     let label = rest.strip_prefix(['-', '–', '=', ':', '.', '(', ')']).map(str::trim_start);
     let is_word =
         |label: &str| label.starts_with(char::is_alphabetic) && month(&label.to_lowercase(), false).is_none();
     let is_subdivision = matches!(amount.rest, "a" | "b" | "c" | "A" | "B" | "C");
+    let is_ordinal = matches!(amount.rest.split(' ').next(), Some("st" | "nd" | "rd" | "th" | "º" | "ª"))
+        && !amount.rest.contains(|sign: char| sign.is_ascii_digit());
     amount.currency.is_empty()
         && amount.digits.parse::<u16>().is_ok()
-        && (is_subdivision || label.is_some_and(is_word))
+        && (is_subdivision || is_ordinal || label.is_some_and(is_word))
 }
 
 /// The number in `1 Strongly disagree`.
@@ -206,7 +212,8 @@ fn unit_key(amount: Amount<'_>) -> Option<u64> {
     if rest.contains(|sign: char| sign.is_ascii_digit()) && !is_maximum {
         return None;
     }
-    let bytes = amount.currency.bytes().chain(rest.split_whitespace().flat_map(|word| stem(word).bytes()));
+    let words = rest.split_whitespace().filter(|word| *word != "old");
+    let bytes = amount.currency.bytes().chain(words.flat_map(|word| stem(word).bytes()));
     Some(bytes.fold(0, |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01B3)))
 }
 
@@ -274,7 +281,10 @@ impl NumberTally {
     fn add_digits(&mut self, amount: Amount<'_>, times: usize) {
         let digits = amount.digits;
         let Some(at) = digits.find(['.', ',']) else {
-            self.whole_digits = self.whole_digits.max(digits.len());
+            // Zero and codes such as -999 stand for missing values among numbers of any kind.
+            if digits != "0" && !amount.is_negative {
+                self.whole_digits = self.whole_digits.max(digits.len());
+            }
             return;
         };
 
@@ -409,6 +419,7 @@ mod tests {
         check("950|1,200|12,34,567", "950 1200 1234567");
         check("950|1.200|12.500", "950 1200 12500");
         check("1|1.125|2.375", "1 1.125 2.375");
+        check("3.459|3.100|0|-999", "3.459 3.1 0 -999");
         check("1 200,5|1\u{202F}000|−3|1'200|,5", "1200.5 1000 -3 1200 0.5");
         check("0.5|0,25|.5|1,2,3|1.2.3", "0.5 0.25 0.5 ? ?");
         assert_eq!(tally("950|1.200.000|3.400.500").codes("views"), Codes::No);
@@ -440,12 +451,17 @@ mod tests {
     #[test]
     fn points_of_a_scale_may_have_names() {
         check("1 - Poor|2|5 (very good)|7a", "1 2 5 7");
+        check("1st|2nd|3rd|3rd|3rd", "1 2 3 3 3");
         check("1 Strongly disagree|3|5 Strongly agree", "1 3 5");
     }
 
     #[test]
     fn ranges_have_two_ends() {
         check("Under 18|18-24|25 to 34|65+", "-inf..18 18..24 25..34 65..inf");
+        check(
+            "18-24 years old|25-34 years old|65 years or older|70 and above",
+            "18..24 25..34 65..inf 70..inf",
+        );
         check("$10,000 - $19,999|$150,000 or more", "10000..19999 150000..inf");
     }
 

@@ -3,7 +3,7 @@
 use super::{Header, is_number, trimmed};
 
 /// How many rows can name the columns.
-const LEVELS_MAX: usize = 3;
+pub const LEVELS_MAX: usize = 3;
 
 /// Says for the position of a row whether one of its cells is merged with the one below.
 pub type IsMergedDown<'a> = &'a dyn Fn(usize) -> bool;
@@ -63,13 +63,26 @@ fn has_members<Cell: AsRef<str>>(upper: &[String], lower: &[String], records: &[
         let is_word = !UNKNOWNS.iter().any(|unknown| lower[column].eq_ignore_ascii_case(unknown));
         is_word && cells.peek().is_some() && cells.all(is_number)
     };
-    spans_members(upper, lower) && !lower.iter().any(is_number) && (0..lower.len()).any(heads_numbers)
+    spans_members(upper, lower)
+        && !lower.iter().any(is_number)
+        && !fills_single_column(upper, lower)
+        && (0..lower.len()).any(heads_numbers)
+}
+
+/// Whether a row has something in a column that belongs to no group. A second level has nothing to say there, but a record has.
+fn fills_single_column(upper: &[String], lower: &[String]) -> bool {
+    let continues =
+        |at: usize| at < lower.len() && (cell(upper, at).is_empty() || upper[at] == upper[at - 1]);
+    let is_single = |at: usize| !upper[at].is_empty() && (at == 0 || !continues(at)) && !continues(at + 1);
+    (0..upper.len()).any(|at| is_single(at) && !cell(lower, at).is_empty())
 }
 
 /// Whether the row above a header is its upper level, and not a title or a remark such as `Exported: today`.
 fn has_groups(upper: &[String], lower: &[String]) -> bool {
-    let is_remark =
-        filled(upper) < 2 || upper.iter().any(|cell| cell.ends_with(':') || cell.starts_with('#'));
+    let is_key_and_value = filled(upper) == 2 && filled(&upper[..2]) == 2;
+    let is_remark = filled(upper) < 2
+        || is_key_and_value
+        || upper.iter().any(|cell| cell.ends_with(':') || cell.starts_with('#'));
     !is_remark && spans_members(upper, lower)
 }
 
