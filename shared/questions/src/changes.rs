@@ -217,8 +217,13 @@ impl Question for Changes {
 
             for (word, hits) in words.into_iter().zip(&tally.hits) {
                 corpus.budget().checkpoint()?;
-                if let Some(finding) = timeline.test(hits, candidates.tested) {
-                    found.push((finding.ln_p, figures.describe(word, hits, &finding)));
+                let Some(finding) = timeline.test(hits, candidates.tested) else { continue };
+
+                // The figures include copies, which can outweigh the evidence. A headline must not contradict its row.
+                let word = figures.describe(word, hits, &finding);
+                let rate = |side: WordInPeriod| side.hits as f64 / side.total.max(1) as f64;
+                if rate(word.within) > rate(word.elsewhere) {
+                    found.push((finding.ln_p, word));
                 }
             }
         }

@@ -167,7 +167,9 @@ impl Lists {
 
         let most = *votes.iter().max()?;
         let is_clear = most >= VOTES_MIN && votes.iter().filter(|votes| **votes == most).count() == 1;
-        if is_clear {
+        // "The man dies" has two German stop words, so a lead of one does not end the previous language.
+        let is_near_previous = previous.is_some_and(|language| votes[language] + 1 == most);
+        if is_clear && !is_near_previous {
             return votes.iter().position(|votes| *votes == most);
         }
         previous.filter(|language| votes[*language] == most)

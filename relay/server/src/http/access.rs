@@ -162,7 +162,7 @@ impl Access {
 
     /// Refuses n-grams and sentence-long tokens to view-only clients, who could reconstruct a text from them.
     pub fn check_passages(&self, are_shown: bool) -> ApiResult<()> {
-        let message = "this view-only link shows single words, in the modes words and unicode without options, and windows of 100, 500 or 1,000 words";
+        let message = "this view-only link shows single words, in the modes words and unicode or with the room's options, and windows of 100, 500 or 1,000 words";
         if are_shown && !self.may_read() { Err(view_only(message)) } else { Ok(()) }
     }
 

@@ -5,7 +5,7 @@ use crate::row_groups::{Items, NONE};
 use base::rng::Rng;
 
 /// Many people write the same short answer, such as "too expensive", without copying each other. Such an answer has at most this size, …
-const ANSWER_BYTES_MAX: u64 = 24;
+const ANSWER_BYTES_MAX: u64 = 48;
 /// … makes up at least this share of the texts, …
 const ANSWER_SHARE_MIN: f64 = 0.01;
 /// … and is not confined to a period or group that has only this share of them.
