@@ -77,7 +77,7 @@ fn App() -> Html {
     html! {
         <ContextProvider<Controller> context={(*controller).clone()}>
             <ContextProvider<UseStateHandle<View>> context={view.clone()}>
-                <word_rules::Provider room={model.cluster.as_ref().map(|view| view.word_rules).unwrap_or_default()}>
+                <word_rules::Provider room={model.cluster.as_ref().map(|view| view.word_rules)}>
                     <header::Header model={model.clone()} />
                     <main>
                         if let Some(end) = &model.end {

@@ -64,13 +64,24 @@ impl Deref for WordRules {
 
 #[derive(PartialEq, Properties)]
 pub struct ProviderProps {
-    pub room: Mode,
+    /// `None` until the cluster has answered.
+    pub room: Option<Mode>,
     pub children: Html,
 }
 
 #[component]
 pub fn Provider(props: &ProviderProps) -> Html {
-    let rules = WordRules { of_room: props.room, chosen: use_state(mode_of_address) };
+    let rules = WordRules { of_room: props.room.unwrap_or_default(), chosen: use_state(mode_of_address) };
+
+    // Every question's address names its rules. Those of the room are no choice, so a reloaded page still follows the room.
+    use_effect_with(props.room.is_some(), {
+        let rules = rules.clone();
+        move |is_known| {
+            if *is_known && *rules.chosen == Some(rules.of_room) {
+                rules.follow_room();
+            }
+        }
+    });
     html! { <ContextProvider<WordRules> context={rules}>{ props.children.clone() }</ContextProvider<WordRules>> }
 }
 
