@@ -152,6 +152,10 @@ impl<Q: Question> Question for Analysed<Q> {
         self.analysis.reveals_order() || self.question.reveals_order_with(&self.analysis.syntax(mode))
     }
 
+    fn reveals_order_in(&self, mode: Mode) -> bool {
+        self.question.reveals_order_in(mode)
+    }
+
     fn job(cursor: &str) -> Result<Option<JobId>, Error> {
         Q::job(cursor)
     }

@@ -5,9 +5,7 @@ use crate::fields::Field;
 use crate::report::{Block, counted, row};
 use crate::row_groups::{self, Item, Items, Task};
 use crate::survey::{Aim, Lookup, Search};
-use crate::{
-    Answer, Corpus, Error, Options, Question, Scan, Syntax, Text, is_phrase, is_revealing, question_mark_hint,
-};
+use crate::{Answer, Corpus, Error, Options, Question, Scan, Syntax, Text, is_phrase, question_mark_hint};
 use measures::Dispersion::{Dp, DpNorm, JuillandD};
 use measures::{Distribution, Part, per_million};
 use search::HitPositions;
@@ -130,7 +128,7 @@ impl Question for Dispersion {
     }
 
     fn reveals_order(&self, mode: Mode) -> bool {
-        is_revealing(mode) || is_phrase(mode, &self.phrase)
+        is_phrase(mode, &self.phrase)
     }
 
     fn takes_rows(&self) -> bool {

@@ -10,9 +10,7 @@ use crate::report::{Block, row};
 use crate::row_groups::{self, Items, Task};
 use crate::survey::{Aim, Lookup, Search, count_hits};
 use crate::syntax::PortableQuery;
-use crate::{
-    Answer, Content, Corpus, Error, ErrorKind, Options, Question, Scan, Syntax, Text, is_phrase, is_revealing,
-};
+use crate::{Answer, Content, Corpus, Error, ErrorKind, Options, Question, Scan, Syntax, Text, is_phrase};
 use base::ids::Hash;
 use base::limits;
 use measures::per_million;
@@ -136,7 +134,7 @@ impl Question for Frequencies {
 
     fn reveals_order_with(&self, syntax: &Syntax) -> bool {
         let mut rows = split(&self.words, false).into_iter();
-        is_revealing(syntax.mode) || rows.any(|row| is_phrase(syntax.mode, syntax.row(row).1))
+        rows.any(|row| is_phrase(syntax.mode, syntax.row(row).1))
     }
 
     fn takes_rows(&self) -> bool {

@@ -152,11 +152,17 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     }
 
     /// Whether many answers with such parameters would let a view-only link reconstruct a text.
-    fn reveals_order(&self, mode: Mode) -> bool {
-        is_revealing(mode)
+    fn reveals_order(&self, _mode: Mode) -> bool {
+        false
     }
 
-    /// The same, for a question whose patterns depend on more than the word rules.
+    /// Whether these word rules alone would. Other modes can take a whole clause as one word, or merge two words, which shows in other
+    /// figures where they occur.
+    fn reveals_order_in(&self, mode: Mode) -> bool {
+        !matches!(mode.current(), Mode::Words | Mode::Unicode)
+    }
+
+    /// Like [`Question::reveals_order`], for a question whose patterns depend on more than the word rules.
     fn reveals_order_with(&self, syntax: &Syntax) -> bool {
         self.reveals_order(syntax.mode)
     }
@@ -320,11 +326,6 @@ pub fn check_range<T: PartialOrd + Display>(
 
 fn invalid_cursor() -> Error {
     ErrorKind::Invalid.error("the cursor is invalid", "use the cursor of the previous page")
-}
-
-/// Other modes can take a whole clause as one word, or merge two words, which shows in other figures where they occur.
-fn is_revealing(mode: Mode) -> bool {
-    !matches!(mode.current(), Mode::Words | Mode::Unicode)
 }
 
 fn is_phrase(mode: Mode, pattern: &str) -> bool {

@@ -13,7 +13,7 @@ use crate::corpus::check_field;
 use crate::fields::{Field, FieldName};
 use crate::frequencies::{Matcher, Tally, check_cells, join, single, split};
 use crate::report::{Block, row};
-use crate::{Answer, Corpus, Error, Options, Question, Syntax, is_phrase, is_revealing, list, parts};
+use crate::{Answer, Corpus, Error, Options, Question, Syntax, is_phrase, list, parts};
 use evidence::Evidence;
 use headline::{Axis, Sample};
 use measures::{Part, per_million};
@@ -114,10 +114,9 @@ impl Question for Trend {
     }
 
     fn reveals_order(&self, mode: Mode) -> bool {
-        is_revealing(mode)
-            || split(&self.words, false)
-                .into_iter()
-                .any(|row| is_phrase(mode, list::named(row).map_or(row, |it| it.1)))
+        split(&self.words, false)
+            .into_iter()
+            .any(|row| is_phrase(mode, list::named(row).map_or(row, |it| it.1)))
     }
 
     fn takes_rows(&self) -> bool {

@@ -2,9 +2,7 @@
 
 use crate::corpus::check_memory;
 use crate::report::{Block, counted, row};
-use crate::{
-    Answer, Corpus, Count as _, Error, MergedCounts, Options, Question, Scan, check_range, is_revealing,
-};
+use crate::{Answer, Corpus, Count as _, Error, MergedCounts, Options, Question, Scan, check_range};
 use base::limits;
 use measures::{Spectrum, Window};
 use search::Reader;
@@ -109,8 +107,8 @@ impl Question for Variety {
         check_range("window", self.window, 1..=limits::VARIETY_WINDOW_MAX)
     }
 
-    fn reveals_order(&self, mode: Mode) -> bool {
-        is_revealing(mode) || !USUAL_WINDOWS.map(u64::from).contains(&self.window)
+    fn reveals_order(&self, _: Mode) -> bool {
+        !USUAL_WINDOWS.map(u64::from).contains(&self.window)
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<VarietyList, C::Error> {

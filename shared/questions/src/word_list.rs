@@ -116,7 +116,7 @@ impl Question for WordList {
     });
 
     /// The server decides which counts a view-only link may read.
-    fn reveals_order(&self, _: Mode) -> bool {
+    fn reveals_order_in(&self, _: Mode) -> bool {
         false
     }
 

@@ -23,7 +23,6 @@ use serde::Deserialize;
 use utoipa::openapi::path::{HttpMethod, OperationBuilder, Parameter, Paths};
 use utoipa::openapi::{ArrayBuilder, Content, ObjectBuilder, Ref, RefOr, ResponseBuilder, Schema, Type};
 use utoipa::{IntoParams, PartialSchema as _, ToSchema};
-use words::Mode;
 
 /// What a text costs in a question, with its name, fields and figures.
 const TEXT_BYTES: usize = 1 << 10;
@@ -70,11 +69,11 @@ async fn ask<Q: Question>(
 
     let mode = access.node.word_rules(ask.common.mode).await?;
     ask.common.mode = Some(mode);
-    let judged_in = if access.is_opened_by_room(mode).await { Mode::Words } else { mode };
+    let has_open_rules = access.is_opened_by_room(mode).await;
 
     // A long wait begins the response, after which no error has its status. A question that may wait is therefore validated first.
     let node = access.node.clone();
-    let asking = Asking { access, ask, judged_in, labels, tables, fingerprint: None, key: None };
+    let asking = Asking { access, ask, has_open_rules, labels, tables, fingerprint: None, key: None };
     let Analysis { regex, lemmas, .. } = &asking.ask.analysed.analysis;
     if !regex
         && lemmas.is_none()
@@ -96,8 +95,8 @@ async fn ask<Q: Question>(
 struct Asking<Q> {
     access: Access,
     ask: Ask<Q>,
-    /// The word rules by which the question is checked for what it reveals to a view-only link.
-    judged_in: Mode,
+    /// See [`Access::is_opened_by_room`].
+    has_open_rules: bool,
     labels: bool,
     tables: bool,
     /// Of the texts that were selected last.
@@ -113,7 +112,10 @@ enum Attempt<Q: Question> {
 impl<Q: Question> Asking<Q> {
     fn check(&self) -> ApiResult<()> {
         self.ask.check()?;
-        self.access.check_passages(self.ask.analysed.reveals_order(self.judged_in))
+        let question = &self.ask.analysed;
+        let mode = self.ask.common.word_rules();
+        let has_closed_rules = !self.has_open_rules && question.reveals_order_in(mode);
+        self.access.check_passages(has_closed_rules || question.reveals_order(mode))
     }
 
     /// Finds the mistakes that show before any text is read. It drops the selected texts, which would be too large for a queue.
