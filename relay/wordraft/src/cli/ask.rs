@@ -122,8 +122,9 @@ async fn run<Q: Question + Args>(
     warn_of_files_among_words::<Q>(matches, &texts);
 
     if let Some(file) = &mut file {
-        // The file names the rules, so they must be known before the question is asked.
+        // The file names the rules, so they must be known before the question is asked. A mistake in its path is reported first.
         if let Some(relay) = relay {
+            super::written::expand(texts.files.clone())?;
             ask.common.mode = Some(client::of(relay)?.word_rules(ask.common.mode).await?);
         }
         file.note("question", &(Q::NAME, &ask.analysed.question));

@@ -135,7 +135,7 @@ pub struct Column {
     /// Another name, such as a survey's question. It may be empty.
     pub label: String,
     /// The name of its field, if that is not `name`. The second of two columns called `Rating` is the field `Rating (2)`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub field: Option<String>,
     /// The number of records with a value in it.
     pub filled: usize,
