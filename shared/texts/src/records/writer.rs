@@ -261,6 +261,18 @@ impl Layout for TextWriter<'_> {
             cells.span(span);
         }
     }
+
+    fn close_row(&mut self) {
+        if let Target::Tables(cells) = &mut self.target {
+            cells.close_row();
+        }
+    }
+
+    fn close_section(&mut self) {
+        if let Target::Tables(cells) = &mut self.target {
+            cells.close_section();
+        }
+    }
 }
 
 #[cfg(test)]
