@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "fad31f1caec8fcb1352a312226cc60acd0599045a1226b04fbd2a6cc33562b53";
+pub const CORE_DIGEST: &str = "5fa563d56c5e3b33ffb0ef64d1d01b10f43978a0fa3b71bd1c758ad88ad62f2c";
