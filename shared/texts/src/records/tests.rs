@@ -177,7 +177,7 @@ mod delimited {
     #[test]
     fn comparisons_in_a_cell_are_no_html() {
         let cell = "we used x<a with n=30 and y>b";
-        check("a.csv", &format!("id,text\n1,{cell}\n"), "text", cell);
+        check("a.csv", format!("id,text\n1,{cell}\n"), "text", cell);
     }
 
     #[test]
