@@ -115,7 +115,7 @@ async fn lesson(relays: &mut [Machine]) {
     teacher.type_into("#phrase", "playa\u{e007}").await;
     teacher.element("#concordance").await;
     let [figures, _] = copy_link(&teacher).await;
-    let lines = format!("{}&?word=playa", invitations(&teacher).await[2]);
+    let lines = format!("{}&?word=playa&rules=words", invitations(&teacher).await[2]);
     drop(browser);
 
     relays.iter_mut().for_each(|relay| relay.process().kill());
