@@ -87,8 +87,10 @@ async fn open_keeps_its_texts_in_the_local_profile() {
         open.args(files).current_dir(&folder);
         let mut relay = Process::start("open", open);
         relay.logged("the last line", |line| line.contains("Ctrl-C").then_some(())).await;
-        let text = wordraft(&["documents", "get", "page.html", "--relay", &address], b"").await.output();
-        assert!(text.contains("bread"), "{text}");
+
+        // Only the relay's own user needs no secret, and under Wine a Linux process has no known user.
+        let output = windows(&["documents", "get", "page.html", "--relay", &address]).output().unwrap();
+        assert!(String::from_utf8_lossy(&output.stdout).contains("bread"), "{output:?}");
         relay.kill();
     }
     let users =
