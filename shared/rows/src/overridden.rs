@@ -14,6 +14,8 @@ pub enum Original {
     Unknown,
     Empty,
     Digest(u64),
+    /// No file has the field. An import has made it for a typed value that may belong to an equal row.
+    SetAside,
 }
 
 impl Original {
@@ -73,6 +75,7 @@ impl Overridden {
                 match original {
                     Original::Unknown => out.number(0),
                     Original::Empty => out.number(1),
+                    Original::SetAside => out.number(3),
                     Original::Digest(digest) => {
                         [2, *digest].into_iter().for_each(|number| out.number(number))
                     }
@@ -91,6 +94,7 @@ impl Overridden {
                     0 => Original::Unknown,
                     1 => Original::Empty,
                     2 => Original::Digest(reader.number()?),
+                    3 => Original::SetAside,
                     _ => return Err(Malformed),
                 });
             }

@@ -9,9 +9,6 @@ use crate::columns::is_same_name;
 use crate::{Original, Retired, Row, Table, Values};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Ends the name of a typed field that may belong to an equal row.
-const UNCERTAIN: &str = " (uncertain)";
-
 /// The rows that no longer count, and that have no later version with their typed values.
 pub fn departed(table: &Table) -> Vec<Row> {
     let has_value =
@@ -166,20 +163,29 @@ impl Heir<'_> {
             }
             if settled.has(row) {
                 self.table.set_typed(row, &name, "");
-            } else if !name.ends_with(UNCERTAIN) {
+            } else if self.new.columns(row).original(row.position as usize, &name) != Original::SetAside {
                 self.table.set_typed(row, &name, "");
-                self.table.set_typed(row, &format!("{name}{UNCERTAIN}"), &value);
+                self.set_aside(row, &format!("{name} (uncertain)"), &value);
             }
         }
+    }
+
+    fn set_aside(&mut self, row: Row, name: &str, value: &str) {
+        let columns = self.table.groups[row.group as usize].columns_mut();
+        columns.set_typed(row.position as usize, name, value);
+        columns.overridden.set(row.position as usize, name, Original::SetAside);
     }
 
     /// Counts the values of an old row that has no partner, apart from those that were `passed` on in any case.
     fn report(&mut self, row: Row, passed: &Values) {
         for (name, value) in self.old.typed_fields(row) {
-            let hides_cell =
-                matches!(self.old.columns(row).original(row.position as usize, &name), Original::Digest(_));
-            if (hides_cell || !value.is_empty()) && !passed.contains_key(&name) && !name.ends_with(UNCERTAIN)
-            {
+            let is_lost = match self.old.columns(row).original(row.position as usize, &name) {
+                Original::Digest(_) => true,
+                Original::Empty | Original::Unknown => !value.is_empty(),
+                // It was counted when it was set aside.
+                Original::SetAside => false,
+            };
+            if is_lost && !passed.contains_key(&name) {
                 *self.tally.left_behind.entry(name).or_default() += 1;
             }
         }

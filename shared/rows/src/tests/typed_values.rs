@@ -79,6 +79,20 @@ fn a_typed_field_becomes_uncertain_when_an_equal_row_is_inserted_above_but_not_w
 }
 
 #[test]
+fn a_value_is_set_aside_once_whatever_its_field_is_called() {
+    let mut stored = Stored::of(&["yes", "yes", "yes", "no"]);
+    stored.set(1, "age (uncertain)", "40");
+
+    let tally = stored.import(&["yes", "yes", "no"]);
+    assert_eq!(stored.counted(), ["1 yes age (uncertain) (uncertain)=40", "2 yes", "4 no"]);
+    assert_eq!(tally.left_behind, [("age (uncertain)".to_owned(), 1)].into());
+
+    let tally = stored.import(&["yes", "no"]);
+    assert_eq!(stored.counted(), ["1 yes age (uncertain) (uncertain)=40", "4 no"]);
+    assert_eq!(tally.left_behind, [].into());
+}
+
+#[test]
 fn a_unique_text_outweighs_every_cell() {
     check(&["a id=1", "b id=2", "c id=3"], &["a id=1", "c id=2"], "c1 c3", 1);
     check(&["a id=P1", "b id=P2", "c id=P3"], &["c id=P1", "new id=P2", "a id=P3"], "c3 - c1", 1);
