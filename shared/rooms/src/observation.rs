@@ -17,6 +17,7 @@ pub struct Observation {
     pub(crate) chores: Chores,
     pub(crate) scrubbed: u64,
     pub(crate) contents: Contents,
+    has_copied_rows: bool,
 }
 
 /// A change of these may take a moment to show in the leader's count of copies.
@@ -61,7 +62,17 @@ impl Observation {
             chores: node.chores(),
             scrubbed: measures.store.scrubbed,
             contents,
+            has_copied_rows: machine.serves_texts() && machine.has_copied_rows(),
         }
+    }
+
+    /// Whether its number of texts is an estimate, which the host can [correct](Observation::set_texts) by reading the room's tables.
+    pub fn needs_count(&self) -> bool {
+        self.is_serving && self.has_copied_rows
+    }
+
+    pub fn set_texts(&mut self, texts: u64) {
+        self.contents.texts = texts;
     }
 
     /// Whether the cluster's writes need more than one voter, also during a change of the voters.

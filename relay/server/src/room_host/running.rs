@@ -146,7 +146,14 @@ impl RoomHost {
 
     /// Returns when the node has ended.
     async fn observe(self: &Arc<Self>, room: &RoomName, node: &NodeHandle) {
-        while let Some(observation) = node.inspect(Observation::of).await {
+        while let Some(mut observation) = node.inspect(Observation::of).await {
+            // The room's label keeps this number while the room sleeps.
+            if observation.needs_count()
+                && let Some((texts, _)) = self.size(room).await
+            {
+                observation.set_texts(texts);
+            }
+
             self.handle(Input::Observed(room.clone(), observation.into()));
             match self.read(|rooms| (rooms.phase(room).answers(), rooms.status(room))) {
                 (false, _) => sleep(WAKING_INTERVAL).await,

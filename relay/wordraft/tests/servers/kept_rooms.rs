@@ -145,6 +145,18 @@ async fn a_room_lists_the_number_of_texts_that_count_awake_and_asleep() {
     assert_eq!(listed().await, 5);
     see_asleep(&relay).await;
     assert_eq!(listed().await, 5);
+
+    // A copied row counts once its original is deleted, which only the blocks of the tables say.
+    let add = async |source: u32| {
+        let path =
+            format!("rooms/{room}/documents?name=a.csv&column=text&rows=true&keep_both=true&source={source}");
+        http.post(&path, "pupil,text\nA,one\nB,two\nC,three\nD,four\nE,five\n").await.unwrap().ok().json()
+    };
+    let [original, _copy] = [add(1).await, add(2).await];
+    http.delete(&format!("rooms/{room}/documents/{}", original["id"].as_str().unwrap())).await.unwrap().ok();
+    assert_eq!(listed().await, 10);
+    see_asleep(&relay).await;
+    assert_eq!(listed().await, 10);
 }
 
 #[tokio::test]

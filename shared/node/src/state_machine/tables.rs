@@ -8,7 +8,7 @@ use crate::state_machine::NewText;
 use base::ids::DocumentId;
 use base::limits;
 use base::time::Time;
-use catalogue::{StoredTable, TableVersion};
+use catalogue::{Identity, StoredTable, TableVersion};
 use rows::{RowEdit, RowSet};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -38,7 +38,7 @@ impl StateMachine {
 
     /// The number of texts and rows that a question about the whole room uses.
     ///
-    /// It reads no block, and only blocks say which rows are deleted or replaced. So it can be too low if such a row was a copy.
+    /// It reads no block, so it is only an estimate if the room [has copied rows](StateMachine::has_copied_rows).
     pub fn count_texts(&self) -> u64 {
         let identity = |text: &Document| self.identities().get(&text.id);
         let is_earlier = |text: &Document| identity(text).is_some_and(|it| it.replaced_by.is_some());
@@ -63,6 +63,15 @@ impl StateMachine {
             count += u64::from(is_first && !repeats_row);
         }
         count
+    }
+
+    /// Whether a row or a text repeats a row of a table. Only blocks say whether both still count.
+    pub fn has_copied_rows(&self) -> bool {
+        let catalogue = self.catalogue();
+        let repeats_row =
+            |identity: &Identity| identity.table.as_ref().is_some_and(|table| table.row.is_some());
+        catalogue.tables().any(|table| !catalogue.copied_rows(table).is_empty())
+            || self.identities().values().any(repeats_row)
     }
 
     fn current_rows(&self, table: DocumentId) -> u64 {
