@@ -2,12 +2,13 @@
 
 use crate::doubts::OpenDoubts;
 use crate::fields::named;
-use crate::records::{File, Folder, Place, Pupil, Round, Why};
+use crate::records::{File, Folder, Place, Pupil, Round, SourceId, Why};
 use crate::{AUTHOR, BATCH_MAX, Catalogue, Texts};
-use base::ids::DocumentId;
+use base::ids::{DocumentId, Hash};
 use base::time::Time;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::ops::Bound;
 use words::Mode;
 
@@ -31,6 +32,13 @@ pub enum Query {
     },
     /// The current texts of one of these files.
     TextsOfFile(String),
+    /// The current texts that were read from some members of such a file. Each member is given as a [part](crate::Reading::part_of).
+    TextsOfMembers {
+        path: String,
+        members: Vec<String>,
+    },
+    /// The current texts and tables that were read from a file outside a project, by the digest of its path.
+    TextsOfSource(Hash),
     /// What was left out of a transcript.
     Labels(DocumentId),
     /// The earlier versions of a current text that are not in the trash.
@@ -124,13 +132,23 @@ impl Catalogue {
                 let mut versions = self.versions_of(*text);
                 Answer::Texts(if versions.pop() == Some(*text) { versions } else { Vec::new() })
             }
-            Query::TextsOfFile(path) => {
-                let sources = self.sources_in_file(path).into_iter();
-                Answer::Texts(
-                    sources.filter_map(|source| self.live_versions(&self.sources[&source]).pop()).collect(),
-                )
+            Query::TextsOfFile(path) => self.current_texts(self.sources_in_file(path)),
+            Query::TextsOfMembers { path, members } => {
+                let members: BTreeSet<&str> = members.iter().map(String::as_str).collect();
+                let mut sources = self.sources_in_file(path);
+                sources.retain(|source| {
+                    self.sources[source].place.holders().any(|holder| members.contains(holder))
+                });
+                self.current_texts(sources)
             }
+            Query::TextsOfSource(file) => self.current_texts(self.sources_at(&Place::File(*file))),
         }
+    }
+
+    fn current_texts(&self, sources: Vec<SourceId>) -> Answer {
+        Answer::Texts(
+            sources.iter().filter_map(|source| self.live_versions(&self.sources[source]).pop()).collect(),
+        )
     }
 
     fn trash_page(&self, after: Option<(Time, DocumentId)>, texts: &dyn Texts) -> TrashPage {

@@ -75,6 +75,14 @@ impl Place {
             Place::Loose | Place::File(_) | Place::HandIn { .. } => None,
         }
     }
+
+    /// Its part of a project's file, and each part that contains this one, as an archive or a mailbox does.
+    ///
+    /// A part is a path. A `/` leads into an archive, a comma to a message or a row, and a line break to one of several namesakes.
+    pub(crate) fn holders(&self) -> impl Iterator<Item = &str> {
+        let part = if let Place::Project { part, .. } = self { part.as_str() } else { "" };
+        part.match_indices(['/', ',', '\n']).map(|(end, _)| &part[..end]).chain([part])
+    }
 }
 
 /// Pupils share computers, so a browser's key alone does not say who hands in.

@@ -67,6 +67,18 @@ impl Chosen {
         (0..).zip(&self.rows).filter(|(_, is_chosen)| **is_chosen).map(|(slot, _)| slot)
     }
 
+    /// Unselects all but these texts and the rows of these tables.
+    pub fn keep_only(&mut self, ids: &[DocumentId], tables: &Tables) {
+        let ids: BTreeSet<&DocumentId> = ids.iter().collect();
+        self.texts.retain(|text| ids.contains(&text.id));
+        self.unreadable.retain(|table| ids.contains(&table.id));
+        for (number, table) in tables.stored.iter().enumerate() {
+            if !ids.contains(&table.text.id) {
+                self.rows[tables.rows.slots_of_table(number)].fill(false);
+            }
+        }
+    }
+
     /// Unselects all rows, and returns the numbers of their tables.
     pub(crate) fn take_tables(&mut self, tables: &Tables) -> Vec<usize> {
         let is_chosen = |table: &usize| self.rows[tables.rows.slots_of_table(*table)].contains(&true);

@@ -90,6 +90,10 @@ pub fn unnamed() -> String {
     "text".to_owned()
 }
 
+fn digest_of_source(source: &str) -> Hash {
+    Hash::of(source.as_bytes())
+}
+
 fn yes() -> bool {
     true
 }
@@ -111,6 +115,9 @@ pub struct ListParameters {
     #[param(default = false)]
     #[serde(default)]
     tables: bool,
+    /// Keep only the texts and tables that were stored with this `source`
+    #[param(max_length = 1024)]
+    source: Option<String>,
     /// Skip this many texts, in the order of their names
     offset: Option<usize>,
     /// List at most this many
@@ -133,17 +140,25 @@ pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> A
         Some(false) => Stored::Once,
         Some(true) => Stored::WithCopies,
     };
-    let ListParameters { documents, strict, tables, offset, limit, .. } = parameters;
+    let ListParameters { documents, strict, tables, source, offset, limit, .. } = parameters;
     let catalogue = access.node.catalogue().await?;
     let cluster = access.node.cluster().await?;
+    let of_source = match source {
+        Some(source) => Some(access.node.texts_of_source(digest_of_source(&source)).await?),
+        None => None,
+    };
 
     long_work::run(|| {
-        let chosen = if strict {
-            catalogue.choose_to_change(&[documents], stored).map(|(chosen, _)| chosen)
+        let mut chosen = if strict {
+            catalogue.choose_to_change(&[documents], stored)?.0
         } else {
-            catalogue.choose(&documents, stored)
+            catalogue.choose(&documents, stored)?
         };
-        let mut list = catalogue.list_chosen(chosen?, stored, Extent { tables, offset, limit })?;
+        if let Some(ids) = of_source {
+            chosen.keep_only(&ids, &catalogue.tables);
+        }
+
+        let mut list = catalogue.list_chosen(chosen, stored, Extent { tables, offset, limit })?;
         for text in list.documents.iter_mut().filter(|_| !cluster.incomplete.is_empty()) {
             text.incomplete = missing_chunks(&cluster, text.id);
         }
@@ -271,7 +286,7 @@ impl AddParameters {
             ));
         }
 
-        let file = self.source.as_ref().map(|source| Hash::of(source.as_bytes()));
+        let file = self.source.as_deref().map(digest_of_source);
         let is_bare = file.is_none() && !self.rows;
         let keeps_both = !self.keep || self.keep_both.unwrap_or(is_bare);
         let in_doubt = if keeps_both { InDoubt::KeepBoth } else { InDoubt::Ask };

@@ -26,6 +26,11 @@ impl NodeHandle {
         }
     }
 
+    /// The current texts and tables that were read from a file, by the digest of its path.
+    pub(crate) async fn texts_of_source(&self, file: base::ids::Hash) -> ServiceResult<Vec<DocumentId>> {
+        unpack!(self.read_catalogue(Query::TextsOfSource(file)).await?, Answer::Texts(texts) => texts)
+    }
+
     /// `None` unless the text is a transcript.
     pub(crate) async fn labels_of(&self, text: DocumentId) -> ServiceResult<Option<bytes::Bytes>> {
         match self.read_catalogue(Query::Labels(text)).await? {

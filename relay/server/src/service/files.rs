@@ -201,15 +201,11 @@ impl NodeHandle {
 
         // A damaged member of an archive keeps its text or its table.
         if !taken.refused.is_empty() {
-            let Answer::Texts(mut texts) =
-                self.read_catalogue(Query::TextsOfFile(reading.path.clone())).await?
-            else {
+            let members = taken.refused.iter().map(|(name, _)| reading.part_of(name).to_owned()).collect();
+            let query = Query::TextsOfMembers { path: reading.path.clone(), members };
+            let Answer::Texts(texts) = self.read_catalogue(query).await? else {
                 return Err(unexpected_reply());
             };
-            let catalogue = self.catalogue().await?;
-            let is_refused =
-                |text: &Document| taken.refused.iter().any(|(name, _)| text.name.starts_with(name));
-            texts.retain(|id| catalogue.any_text(*id).as_ref().is_some_and(is_refused));
             for texts in texts.chunks(BATCH_MAX) {
                 self.edit(Edit::Adopt { reading: reading.clone(), texts: texts.to_vec() }, rights).await?;
             }

@@ -112,8 +112,7 @@ async fn run<Q: Question + Args>(
 ) -> Result<(), Failure> {
     let texts: CorpusArguments = parsed(matches)?;
     let options: SharedOptions<Q> = parsed(matches)?;
-    let relay = (!texts.local).then_some(&global.relay);
-    let mut file = parsed::<Export>(matches)?.open(relay, output)?;
+    let mut file = parsed::<Export>(matches)?.open(&global.relay, output)?;
 
     let mut ask = options.ask(parsed(matches)?)?;
     ask.analysed
@@ -123,9 +122,11 @@ async fn run<Q: Question + Args>(
 
     if let Some(file) = &mut file {
         // The file names the rules, so they must be known before the question is asked. A mistake in its path is reported first.
-        if let Some(relay) = relay {
+        if !texts.local {
             super::written::expand(texts.files.clone())?;
-            ask.common.mode = Some(client::of(relay)?.word_rules(ask.common.mode).await?);
+            let client = client::of(&global.relay)?;
+            file.check_no_source(&client).await?;
+            ask.common.mode = Some(client.word_rules(ask.common.mode).await?);
         }
         file.note("question", &(Q::NAME, &ask.analysed.question));
         options.describe(file, ask.common.word_rules());

@@ -114,7 +114,7 @@ async fn run_on_cluster(
     cleanup: &Cleanup,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let file = arguments.export.open(Some(&global.relay), output)?;
+    let file = arguments.export.open(&global.relay, output)?;
     let ask = arguments.ask(sequence)?;
     check_length(&ask)?;
     check_selection(&arguments.files, &ask.common)?;
@@ -124,6 +124,10 @@ async fn run_on_cluster(
     (documents, omissions.refused) = match &ask.common.documents {
         Some(selection) => {
             arguments.reading.check_unused()?;
+            if let Some(file) = &file {
+                file.check_no_source(client).await?;
+            }
+
             let stored = documents::listed(client, selection.as_str(), Some(false)).await?;
             super::shared_options::print_warnings(&stored.warnings);
             omissions.warnings = stored.warnings;

@@ -73,7 +73,7 @@ const TEXTS: [&str; 2] = ["texts of A", "texts of B"];
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     arguments.top.map_or(Ok(()), report::check_top)?;
-    let file = arguments.export.open(arguments.stored.then_some(&global.relay), output)?;
+    let file = arguments.export.open(&global.relay, output)?;
     let mut ask = arguments.shared.ask(arguments.question.clone())?;
     ask.analysed.analysis.check(ask.common.word_rules())?;
     let list = arguments.reference_list.as_deref().map(FrequencyList::read).transpose()?;
@@ -127,6 +127,10 @@ impl Comparison<'_> {
     ) -> Result<Answered<Compared>, Failure> {
         check_length(&self.ask)?;
         let client = client::of(&global.relay)?;
+        if let Some(file) = &self.file {
+            file.check_no_source(&client).await?;
+        }
+
         let reference = self.arguments.reference.as_deref().map(Path::to_string_lossy);
         let sides = Sides {
             target: &self.arguments.target.to_string_lossy(),

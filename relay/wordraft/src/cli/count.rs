@@ -1,5 +1,6 @@
 //! `wordraft count`.
 
+use super::Global;
 use super::failure::Failure;
 use super::output::Output;
 use super::reading::{self, Reading};
@@ -122,17 +123,22 @@ impl CountOptions {
 }
 
 /// Counts words in this process.
-pub fn run_local(arguments: &Arguments, output: &mut Output) -> Result<(), Failure> {
+pub fn run_local(global: &Global, arguments: &Arguments, output: &mut Output) -> Result<(), Failure> {
     if arguments.totals {
         count_totals(&arguments.counting, output)
     } else {
-        count_files(&arguments.counting, 1, output)
+        count_files(global, &arguments.counting, 1, output)
     }
 }
 
 /// Counts phrases of this length in this process, or words for 1.
-pub fn count_files(options: &CountOptions, length: u8, output: &mut Output) -> Result<(), Failure> {
-    let file = options.export.open(None, output)?;
+pub fn count_files(
+    global: &Global,
+    options: &CountOptions,
+    length: u8,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let file = options.export.open(&global.relay, output)?;
     let ask = options.ask(length)?;
     let start = Instant::now();
     let timed = |report| CountReport { seconds: start.elapsed().as_secs_f64(), ..report };

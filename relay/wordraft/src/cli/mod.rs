@@ -155,11 +155,11 @@ fn parse_and_run(arguments: Vec<OsString>) -> ExitCode {
     let end = match command {
         // Local counts skip the async runtime and logging, which take longer to start than a small text to count.
         Command::Count(arguments) if arguments.counting.local => {
-            run_local(&global, || count::run_local(&arguments, &mut output))
+            run_local(&global, || count::run_local(&global, &arguments, &mut output))
         }
-        Command::Ngrams(arguments) if arguments.counting.local => {
-            run_local(&global, || count::count_files(&arguments.counting, arguments.length, &mut output))
-        }
+        Command::Ngrams(arguments) if arguments.counting.local => run_local(&global, || {
+            count::count_files(&global, &arguments.counting, arguments.length, &mut output)
+        }),
         command => connect(&global, command, &mut output),
     };
     match end.and_then(|()| output.flush()) {

@@ -38,14 +38,16 @@ impl Export {
         self.csv || self.output.as_deref() == Some(Path::new("-"))
     }
 
-    /// Call this before reading any file, so that an input is never replaced and an unwritable path fails early. `relay` is the one
-    /// that the command asks, if any.
-    pub fn open(&self, relay: Option<&Link>, output: &Output) -> Result<Option<TableFile>, Failure> {
+    /// Call this before reading any file, so that an input is never replaced and an unwritable path fails early. Nothing is written
+    /// into a project of this `relay`.
+    pub fn open(&self, relay: &Link, output: &Output) -> Result<Option<TableFile>, Failure> {
+        if let Some(path) = written::redirection() {
+            project::check_outside(relay, &path)?;
+        }
+
         if !self.is_printed() {
             let Some(path) = &self.output else { return Ok(None) };
-            if let Some(relay) = relay {
-                project::check_outside(relay, path)?;
-            }
+            project::check_outside(relay, path)?;
             written::note_export(path);
             return TableFile::create(path).map(Some);
         }
@@ -92,6 +94,19 @@ impl TableFile {
             target: Target::File(file, path.to_owned()),
             about: vec![["program".into(), concat!("wordraft ", env!("CARGO_PKG_VERSION")).into()]],
         })
+    }
+
+    /// Fails if it would replace a file from which the room has texts. The room has less than that file had.
+    pub async fn check_no_source(&self, client: &Client) -> Result<(), Failure> {
+        let Target::File(_, path) = &self.target else { return Ok(()) };
+        let Some(source) = local::Input::file(path.clone()).source_id() else { return Ok(()) };
+
+        let request = Request::get("documents?limit=0").query(&[("source", Some(source))]);
+        if client.fetch::<DocumentList>(request).await?.total == Some(0) {
+            return Ok(());
+        }
+        let message = format!("--output would replace {}, from which the room has texts", path.display());
+        Err(Failure::usage(message).hint("choose another file"))
     }
 
     /// Adds an option, or each of a struct of options, to a workbook's sheet about how it was made.

@@ -24,6 +24,12 @@ pub fn check_input(path: &Path) -> Result<(), Failure> {
     Written::now().check(path)
 }
 
+/// The file to which the standard output is redirected, where the system names it.
+pub fn redirection() -> Option<PathBuf> {
+    RegularFile::of(Handle::stdout())?;
+    fs::canonicalize("/dev/stdout").ok()
+}
+
 /// Like [`local::expand`], but fails if the command writes to one of the files, or is about to add one to them.
 pub fn expand(paths: Vec<PathBuf>) -> Result<(Vec<PathBuf>, Vec<Note>), Failure> {
     let disk = DiskWithExport { new_export: EXPORT.get().and_then(|path| NewFile::at(path)) };

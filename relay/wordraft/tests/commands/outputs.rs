@@ -106,11 +106,43 @@ async fn nothing_is_exported_into_the_folder_of_a_project() {
     fs::remove_file(user.home.path().join("letters/old/survey.csv")).unwrap();
     let _project = user.start(&["open", "--no-browser", "--project", "letters"], "Ctrl-C").await;
 
-    for command in
-        ["words --room letters --output letters/old/words.csv", "rooms download letters letters/all.zip"]
-    {
+    for command in [
+        "words --room letters --output letters/old/words.csv",
+        "count --local letters/a.txt --output letters/words.csv",
+        "rooms download letters letters/all.zip",
+    ] {
         let (code, said) = run(&user, command).await;
         assert!(code == Some(2) && said.contains("texts of the project"), "{command}: {said}");
     }
     assert_eq!(run(&user, "words --room letters --output words.csv").await.0, Some(0));
+
+    if cfg!(target_os = "linux") {
+        let path = user.home.path().join("letters/words.csv");
+        let mut command = user.command(&["words", "--room", "letters", "--csv"]);
+        let output = command.stdout(File::create(&path).unwrap()).output().unwrap();
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.code() == Some(2) && said.contains("texts of the project"), "{said}");
+        assert_eq!(fs::read_to_string(path).unwrap(), "");
+    }
+}
+
+#[tokio::test]
+async fn an_export_replaces_no_file_from_which_the_room_has_texts() {
+    let user = user_with_a_survey();
+    let _room = user.start(&["open", "--no-browser", "letters/a.txt"], "Ctrl-C").await;
+    let survey = "letters/old/survey.csv";
+
+    for options in ["--column text", "--column text --rows --replace"] {
+        assert_eq!(run(&user, &format!("documents add {survey} {options}")).await.0, Some(0));
+        for command in ["words", "count --documents *", "compare --stored a.txt survey.csv"] {
+            let (code, said) = run(&user, &format!("{command} --output {survey}")).await;
+            assert!(code == Some(2) && said.contains("from which the room has texts"), "{command}: {said}");
+            assert_eq!(fs::read_to_string(user.home.path().join(survey)).unwrap(), SURVEY);
+        }
+    }
+
+    // An earlier export is no source.
+    for _ in 0..2 {
+        assert_eq!(run(&user, "words --output words.csv").await.0, Some(0));
+    }
 }

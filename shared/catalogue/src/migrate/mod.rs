@@ -10,8 +10,8 @@ pub use identities::{Comparison, Findings};
 pub use reserved::{HAND_IN, IMPORTING, REPLACED_BY, TABLE, is_derived, is_named_after_field, is_own_field};
 
 use crate::fields::{is_same_name, named};
-use crate::records::{File, Place, Pupil, Round, RoundState};
-use crate::{BATCH_MAX, Catalogue, FOLDER, ROUND, Texts, TextsMut};
+use crate::records::{File, Place, Pupil, Reading, Round, RoundState};
+use crate::{BATCH_MAX, Catalogue, FOLDER, ROUND, Text, Texts, TextsMut};
 use base::ids::DocumentId;
 use reserved::has_table;
 use serde::{Deserialize, Serialize};
@@ -27,6 +27,12 @@ pub enum Conversion {
     Complete,
     /// The texts have identities instead.
     Identified,
+}
+
+/// The part of its file that a text is, if release 0.4.0 has stored it. That recorded only its name, and the file's number of texts.
+pub(crate) fn part_of<'a>(text: &Text<'a>, reading: &Reading, texts_of_file: usize) -> &'a str {
+    let is_renamed = !text.name.starts_with(&reading.path);
+    if texts_of_file == 1 && is_renamed { "" } else { reading.part_of(text.name) }
 }
 
 impl Catalogue {

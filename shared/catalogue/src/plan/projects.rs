@@ -6,7 +6,7 @@ use crate::fields::Inheritance;
 use crate::records::{Folder, Place, Reading, Why};
 use crate::texts::digest;
 use crate::withdrawal::digest_of_text;
-use crate::{Container, EARLIER_VERSIONS_MAX, Move, Origin, Refusal, Step, Text};
+use crate::{Container, EARLIER_VERSIONS_MAX, Move, Origin, Refusal, Step, Text, migrate};
 use base::ids::{DocumentId, Hash};
 
 impl<'a> Planner<'a> {
@@ -177,8 +177,7 @@ impl<'a> Planner<'a> {
             // It may have been renamed.
             let part = match self.catalogue.place_of(*id) {
                 Place::Project { path, part } if *path == reading.path => part.clone(),
-                _ if texts.len() == 1 && !text.name.starts_with(&reading.path) => String::new(),
-                _ => reading.part_of(text.name).to_owned(),
+                _ => migrate::part_of(&text, reading, texts.len()).to_owned(),
             };
             self.steps.push(Step::PartRead { text: *id, part, reading: reading.clone() });
 
@@ -194,7 +193,7 @@ impl Reading {
         Place::Project { path: self.path.clone(), part: part.to_owned() }
     }
 
-    /// What tells a text from the others of this file, and stays the same when the file is renamed.
+    /// The path of a text inside this file, given the one by which the reader calls it. It stays the same when the file is renamed.
     pub fn part_of<'a>(&self, name: &'a str) -> &'a str {
         name.strip_prefix(&self.path).unwrap_or(name)
     }

@@ -172,6 +172,26 @@ fn namesakes_in_an_archive_keep_their_fields_when_one_of_them_goes() {
     }
 }
 
+#[test]
+fn the_texts_of_a_member_are_known_by_their_places_and_not_by_their_names() {
+    let mut room = Room::new();
+    let reading = Reading { path: "all.zip".to_owned(), content: Hash::of(b""), options: Hash::of(b"") };
+    for part in ["/a.txt", "/a.txt.old", "/b.zip/c.txt", "/d.mbox, message 1"] {
+        let placement = Placement::Project { reading: reading.clone(), part: part.to_owned() };
+        room.upload("renamed", part, placement, Fields::new());
+    }
+
+    for (member, part) in
+        [("/a.txt", "/a.txt"), ("/b.zip", "/b.zip/c.txt"), ("/d.mbox", "/d.mbox, message 1")]
+    {
+        let query = Query::TextsOfMembers { path: reading.path.clone(), members: vec![member.to_owned()] };
+        assert_eq!(
+            room.catalogue.answer(&query, &room.shelf),
+            Answer::Texts(vec![text_of_words(&room, part)])
+        );
+    }
+}
+
 fn text_of_words(room: &Room, words: &str) -> DocumentId {
     *room.shelf.texts.iter().find(|(_, text)| text.words == words).unwrap().0
 }

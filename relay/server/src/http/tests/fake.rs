@@ -138,7 +138,10 @@ impl FakeCluster {
                 Query::Files { .. } => {
                     catalogue::Answer::Files { folder: None, files: Vec::new(), has_more: false }
                 }
-                Query::TextsOfFile(_) | Query::EarlierVersions(_) => catalogue::Answer::Texts(Vec::new()),
+                Query::TextsOfFile(_)
+                | Query::TextsOfMembers { .. }
+                | Query::TextsOfSource(_)
+                | Query::EarlierVersions(_) => catalogue::Answer::Texts(Vec::new()),
             })),
             Request::ListDocuments => Ok(Reply::Documents(self.documents.values().cloned().collect())),
             Request::GetDocument { document } => {
