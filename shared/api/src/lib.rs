@@ -14,6 +14,7 @@ mod error;
 pub mod idempotency;
 mod jobs;
 mod keys;
+pub mod migrate;
 pub mod naming;
 mod project;
 mod rooms;
@@ -22,7 +23,7 @@ mod safety;
 mod tables;
 mod trash;
 
-pub use answers::{SAVED_FIGURES, SAVED_SUMMARIES, SharedAnswer, is_saved_answer};
+pub use answers::SharedAnswer;
 pub use base::WORD_LIST_PREFIX;
 pub use documents::*;
 pub use error::*;

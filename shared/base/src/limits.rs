@@ -717,6 +717,12 @@ pub const FIELD_NAME_BYTES_MAX: usize = 1024;
 /// The value of a text's field.
 pub const FIELD_VALUE_BYTES_MAX: usize = 256;
 
+/// The saved answers of a room. The page reads them all for its list.
+pub const SAVED_ANSWERS_MAX: usize = 200;
+
+/// The texts and tables that a saved answer names. Their ids are part of the state.
+pub const SAVED_ANSWER_TEXTS_MAX: usize = 3_000;
+
 /// Files that one server reads concurrently for HTTP clients, each in its own thread or process.
 pub const FILES_READ_MAX: usize = 128;
 

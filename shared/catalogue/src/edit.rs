@@ -109,6 +109,8 @@ pub enum Placement {
     Table(Box<TableVersion>),
     /// It is given up, and its blocks are erased at once.
     Nowhere,
+    /// It is no text, but a saved answer about these texts and tables.
+    SavedAnswer { texts: Vec<DocumentId> },
 }
 
 /// Where a text of a room's download was handed in.

@@ -54,6 +54,7 @@ impl Node {
             Request::GetDocument { document } => proposals.read(env, id, Query::Document(document)),
             Request::GetTextsVersion => proposals.read(env, id, Query::TextsVersion),
             Request::ListTexts => proposals.read(env, id, Query::Texts),
+            Request::ListSavedAnswers => proposals.read(env, id, Query::SavedAnswers),
             Request::ListJobs => proposals.read(env, id, Query::Jobs),
             Request::GetJob { job } => proposals.read(env, id, Query::Job(job)),
             Request::AwaitJob { job } => proposals.read(env, id, Query::EndOfJob(job)),

@@ -217,6 +217,9 @@ impl Work<'_, '_> {
     /// What the plan does with the request's upload.
     fn uploaded(&self, report: &Report) -> Option<Uploaded> {
         let Wish::Upload(new, upload) = &self.pending.wish else { return None };
+        if let Placement::SavedAnswer { texts } = &upload.placement {
+            return Some(Uploaded::SavedAnswer { figures: NewText::clone(new), texts: texts.clone() });
+        }
         if let Placement::Table(version) = &upload.placement
             && !report.is_withdrawn
             && report.doubt.is_none()
@@ -262,6 +265,14 @@ impl Work<'_, '_> {
     }
 
     fn reply(&self, report: Report) -> Progress {
+        if let Wish::Upload(figures, Upload { placement: Placement::SavedAnswer { .. }, .. }) =
+            &self.pending.wish
+        {
+            let answer = self.env.machine.stored_text(figures.id).cloned();
+            let answer = answer.ok_or_else(|| errors::rejected(Rejection::NoDocument(figures.id)))?;
+            return Ok(Some(Reply::Document(Box::new(answer))));
+        }
+
         let Some((id, _)) = report.upload else { return Ok(Some(Reply::Edited(Box::new(report)))) };
         let state = self.env.machine.state();
         let document = state.documents.get(&id).ok_or_else(|| errors::rejected(Rejection::NoDocument(id)))?;

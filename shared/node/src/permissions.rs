@@ -41,7 +41,8 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
         Command::SetFields { texts, .. } => texts.keys().try_for_each(document),
         Command::Commit { uploaded, commit, .. } => {
             let new = uploaded.as_deref().and_then(Uploaded::new_text);
-            if !commit.steps.iter().all(Step::is_for_contributors) {
+            let saves_answer = matches!(uploaded.as_deref(), Some(Uploaded::SavedAnswer { .. }));
+            if saves_answer || !commit.steps.iter().all(Step::is_for_contributors) {
                 return Err(Rejection::NotPermitted);
             }
 

@@ -73,6 +73,18 @@ impl Summary {
         builder.finish(table.totals())
     }
 
+    /// Truncates every word to nothing, so that only those who have the table can read it.
+    pub fn withhold_words(&mut self) {
+        for word in self.max.iter_mut().chain(&mut self.min).chain(&mut self.top) {
+            word.prefix = Vec::new();
+        }
+    }
+
+    /// The most frequent words, or none if they are [withheld](Summary::withhold_words).
+    pub fn readable_top(&self) -> &[SummaryWord] {
+        if self.top.iter().any(|word| word.prefix.is_empty()) { &[] } else { &self.top }
+    }
+
     /// Appends the summary of the next word range, which starts at `offset` in the table. Both summaries must have
     /// been built with this `top`.
     pub fn append(&mut self, mut next: Summary, offset: u64, top: usize) {

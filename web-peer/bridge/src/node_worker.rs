@@ -1,6 +1,6 @@
 //! The protocol between the page and its node's worker.
 
-use base::ids::{NodeId, RoomName};
+use base::ids::{DocumentId, NodeId, RoomName};
 use base::relay_list::RelayList;
 use base::time::Duration;
 use node::api::{Event, Reply, Request, RequestError};
@@ -218,6 +218,8 @@ pub enum StoragePlace {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct UploadOptions {
+    /// `None`: it gets a random one.
+    pub id: Option<DocumentId>,
     pub name: String,
     pub retention: Retention,
     pub origin: Option<Origin>,

@@ -73,8 +73,13 @@ async fn requests_to_a_stopped_node_fail_without_effect() {
     };
     assert_eq!(codes(asked_before), [ErrorCode::UnknownOutcome; 3]);
     assert_eq!(codes(client.requests(puts(2, 1)).await), [ErrorCode::NotReady; 2]);
-    let options =
-        UploadOptions { name: String::new(), retention: Retention::Keep, origin: None, details: None };
+    let options = UploadOptions {
+        id: None,
+        name: String::new(),
+        retention: Retention::Keep,
+        origin: None,
+        details: None,
+    };
     let uploaded = client.upload(Attachment::None, options, |_| {}).await;
     assert_eq!(uploaded.expect_err("no node").code, ErrorCode::NotReady);
 }

@@ -51,10 +51,10 @@ impl Upload {
 async fn store(
     node: OwnNode,
     id: CallId,
-    UploadOptions { name, retention, origin, details }: UploadOptions,
+    UploadOptions { id: document, name, retention, origin, details }: UploadOptions,
     text: &Attachment,
 ) -> Result<Uploaded, RequestError> {
-    let mut upload = TextUpload::new(Session::open(node.clone(), name, retention, None).await?);
+    let mut upload = TextUpload::new(Session::open(node.clone(), name, retention, document).await?);
     if let Some(details) = details {
         // The node knows better what this tab may do.
         upload.session.describe(*details, Rights::All).await?;

@@ -250,6 +250,7 @@ fn unreadable(machine: &StateMachine, hash: Hash, error: &RequestError) -> Stop 
         Some(text) if machine.state().documents.contains_key(&text.id) => {
             format!("the text \"{}\"", text.name)
         }
+        Some(answer) if answer.is_saved_answer() => "a saved answer".to_owned(),
         Some(text) => format!("the text \"{}\" in the trash", text.name),
         None => "a result".to_owned(),
     };

@@ -5,6 +5,7 @@ use super::error::{ApiError, ApiResult};
 use super::query::NoParameters;
 use api::SharedAnswer;
 use axum::Json;
+use base::ids::DocumentId;
 
 /// Show a saved answer that was shared
 ///
@@ -12,13 +13,13 @@ use axum::Json;
 /// texts.
 #[utoipa::path(
     get, path = "/answers/{answer}", tag = "questions", operation_id = "show_shared_answer",
-    params(("answer" = String, Path, description = "The id in the answer's link")),
+    params(("answer" = DocumentId, Path, description = "The id in the answer's link")),
     responses((status = 200, body = SharedAnswer)),
 )]
-pub async fn show(access: Access, Id(id): Id<String>, _: NoParameters) -> ApiResult<Json<SharedAnswer>> {
+pub async fn show(access: Access, Id(id): Id<DocumentId>, _: NoParameters) -> ApiResult<Json<SharedAnswer>> {
     let hidden = || {
         ApiError::not_found("this answer was deleted, or some of its texts are private or have changed")
             .hint("ask the person who shared it")
     };
-    access.node.shared_answer(&id).await?.map(Json).ok_or_else(hidden)
+    access.node.shared_answer(id).await?.map(Json).ok_or_else(hidden)
 }

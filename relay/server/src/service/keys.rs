@@ -49,9 +49,9 @@ pub enum KeyChanges {
 }
 
 impl NodeHandle {
-    /// A saved answer may be about hidden texts, so its keys are for managers.
+    /// A saved answer of an earlier release may be about hidden texts, so its keys are for managers.
     fn sees_key(&self, key: &Key) -> bool {
-        self.sight() == Sight::Manager || !api::is_saved_answer(key.as_str())
+        self.sight() == Sight::Manager || !api::migrate::is_saved_answer(key.as_str())
     }
 
     pub async fn key(&self, key: Key, consistency: Consistency) -> ServiceResult<KeyView> {
@@ -59,10 +59,6 @@ impl NodeHandle {
             let message = "only managers can read the keys of saved answers";
             return Err(request_error(ErrorCode::NotFound, message, "open the answer on the page"));
         }
-        self.any_key(key, consistency).await
-    }
-
-    pub(super) async fn any_key(&self, key: Key, consistency: Consistency) -> ServiceResult<KeyView> {
         unpack!(self.request(Request::GetKey { key, consistency }).await?, Reply::Key(view) => *view)
     }
 

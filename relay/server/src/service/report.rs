@@ -99,16 +99,11 @@ async fn top_words(
     if summary.top.len() < top && (summary.top.len() as u64) < summary.totals.unique {
         return table.top(top).await;
     }
-    let mut words = Vec::with_capacity(top.min(summary.top.len()));
-    for word in summary.top.iter().take(top) {
-        words.push(table.whole_word(word).await?);
-    }
-    Ok(words)
+    table.whole_words(&summary.top[..top.min(summary.top.len())]).await
 }
 
 async fn extreme(table: &StoredTable<'_>, word: &Option<SummaryWord>) -> ServiceResult<Option<ReportWord>> {
-    let Some(word) = word else { return Ok(None) };
-    Ok(Some(ReportWord::from(&table.whole_word(word).await?)))
+    Ok(table.whole_words(word.as_slice()).await?.first().map(ReportWord::from))
 }
 
 fn worker(share: &WorkerShare) -> ReportWorker {

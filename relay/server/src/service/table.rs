@@ -2,10 +2,12 @@
 
 use super::{Blocking, ServiceResult};
 use crate::driver::{NodeHandle, cores};
+use base::ids::Hash;
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use node::state_machine::{JobResult, TablePart};
 use questions::word_list::{Selected, Selection};
+use std::collections::{BTreeMap, btree_map};
 use std::ops::ControlFlow;
 use stored::damaged;
 use words::{CountedWord, DecodeError, Entry, Merge, Stream, SummaryWord, TableReader, Top, WordRange};
@@ -74,24 +76,44 @@ impl<'a> StoredTable<'a> {
         Ok(top.finish())
     }
 
-    /// Looks up a word that the summary has truncated.
-    pub async fn whole_word(&self, word: &SummaryWord) -> ServiceResult<CountedWord> {
-        if word.is_whole() {
-            return Ok(CountedWord { word: word.prefix.clone(), count: word.count });
+    /// Looks up the words that the summary has truncated or withheld.
+    pub async fn whole_words(&self, words: &[SummaryWord]) -> ServiceResult<Vec<CountedWord>> {
+        let mut blocks = BTreeMap::new();
+        let mut whole = Vec::with_capacity(words.len());
+        for word in words {
+            whole.push(if word.is_whole() {
+                CountedWord { word: word.prefix.clone(), count: word.count }
+            } else {
+                self.word_at(word.table_offset, &mut blocks).await?
+            });
         }
-        let mut reader = TableReader::resume_at(word.table_offset);
+        Ok(whole)
+    }
+
+    /// Reads the entry at an offset. `blocks` keeps the blocks that were read, since the next entry is often in one of them.
+    async fn word_at(&self, offset: u64, blocks: &mut BTreeMap<Hash, Bytes>) -> ServiceResult<CountedWord> {
+        /// The reader copies what it is given, and most entries are short.
+        const PIECE_BYTES: usize = 4096;
+
+        let mut reader = TableReader::resume_at(offset);
         let mut end = 0;
         for &block in &self.result.table {
             let start = end;
             end += u64::from(block.bytes);
-            if end <= word.table_offset {
+            if end <= offset {
                 continue;
             }
-            let bytes = self.node.read_block(block).await?;
-            let skipped = word.table_offset.saturating_sub(start) as usize;
-            reader.push(bytes.get(skipped..).unwrap_or_default());
-            if let Some(entry) = reader.next_entry().map_err(damaged)? {
-                return Ok(CountedWord { word: entry.word.to_vec(), count: entry.count });
+
+            let bytes = match blocks.entry(block.hash) {
+                btree_map::Entry::Occupied(known) => known.into_mut(),
+                btree_map::Entry::Vacant(unknown) => unknown.insert(self.node.read_block(block).await?),
+            };
+            let skipped = offset.saturating_sub(start) as usize;
+            for piece in bytes.get(skipped..).unwrap_or_default().chunks(PIECE_BYTES) {
+                reader.push(piece);
+                if let Some(entry) = reader.next_entry().map_err(damaged)? {
+                    return Ok(CountedWord { word: entry.word.to_vec(), count: entry.count });
+                }
             }
         }
         Err(damaged(DecodeError::Truncated("table")))

@@ -49,8 +49,13 @@ async fn a_saved_answer_names_the_texts_that_changed_and_loses_the_quotations_of
     shows(&tab, "#saved .changes", "No longer among them: voyage").await;
     shows(&tab, "#saved .gone", "1 quotation was deleted").await;
     tab.has_no_barriers("saved-changed").await;
-    let keys = room.get("kv?values=true").await.unwrap().ok().text();
-    assert!(keys.contains("wordraft/figures") && !keys.contains("secret"), "{keys}");
+    let backup = room.get("backup").await.unwrap().ok();
+    let backup = String::from_utf8_lossy(&backup.body);
+    assert!(backup.contains(r#""quotations":[{"#) && !backup.contains("secret"));
+
+    tab.run("window.confirm = () => true").await;
+    tab.click("#saved .delete").await;
+    shows(&tab, "#saved", "None yet").await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }

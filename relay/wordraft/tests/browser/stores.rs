@@ -137,6 +137,11 @@ async fn the_saved_answers_and_a_pupils_hand_in_of_every_release_are_shown() {
         teacher.until("document.querySelectorAll('#saved article').length == 2", TIMEOUT).await;
         teacher.element("#saved .same").await;
         shows(&teacher, "#saved .quotations", DRAFT).await;
+
+        // The answers have left their keys, so a second visit does not move them again.
+        teacher.reload().await;
+        teacher.element("#saved .same").await;
+        assert_eq!(teacher.run("return document.querySelectorAll('#saved article').length").await, 2);
     }
 }
 

@@ -2,6 +2,11 @@
 
 use crate::kept_rooms::files_with;
 use crate::kit::{TIMEOUT, TestRelay};
+use api::migrate::{SAVED_FIGURES, SAVED_SUMMARIES};
+use base::ids::{DocumentId, Hash};
+use catalogue::{Placement, Rights, Upload};
+use node::api::{Reply, Request};
+use node::state_machine::Retention;
 use node::wire::identity::RoomToken;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
@@ -24,6 +29,8 @@ const DETAILS: [&str; 6] =
 
 /// Marks the last change that a stream has to report. Every link sees a long text and its name.
 const LAST_TEXT: &str = "the-last-text";
+
+const ANSWER: DocumentId = DocumentId::from_bytes([7; 10]);
 
 struct Link {
     name: &'static str,
@@ -146,10 +153,34 @@ impl Room {
         let summary =
             json!({"title": "zzsaved", "texts": 1, "selection": "", "fingerprint": "", "is_shared": true});
         let figures = json!({"pictures": [["zzsaved", ""]], "tables": [], "versions": [[essay, "zztitle"]]});
-        for (prefix, value) in [(api::SAVED_SUMMARIES, summary), (api::SAVED_FIGURES, figures)] {
+        self.save_answer(&essay, &summary, &figures).await;
+
+        // Earlier releases have saved answers as keys.
+        for (prefix, value) in [(SAVED_SUMMARIES, summary), (SAVED_FIGURES, figures)] {
             let path = format!("kv/{}1", api::url_part(prefix));
             manager.send(Method::PUT, &path, &value.to_string()).await.ok();
         }
+    }
+
+    /// Saves [`ANSWER`] about one text or table, as the page does.
+    async fn save_answer(&self, text: &Value, summary: &Value, figures: &Value) {
+        let ask = async |request| self.relay.relay.nodes[0].request(request).await.unwrap();
+        let open =
+            Request::OpenUpload { name: "answer".into(), retention: Retention::Keep, document: Some(ANSWER) };
+        let Reply::UploadOpened { upload } = ask(open).await else { panic!("no upload") };
+
+        let texts = vec![text.as_str().unwrap().parse().unwrap()];
+        let details = Box::new(Upload::new(Placement::SavedAnswer { texts }, Default::default()));
+        ask(Request::DescribeUpload { upload, details, rights: Rights::All }).await;
+        let json = json!({"summary": summary, "figures": figures}).to_string();
+        ask(Request::UploadChunk {
+            upload,
+            position: 0,
+            hash: Hash::of(json.as_bytes()),
+            bytes: json.into(),
+        })
+        .await;
+        ask(Request::FinishUpload { upload, origin: None }).await;
     }
 
     /// Has each text and row counted alone, and all that a reader sees together. Returns the ids of all texts and of all jobs.
@@ -185,8 +216,9 @@ fn values_of(parameter: &Value, [texts, jobs]: &[Vec<String>; 2]) -> Vec<String>
         "room" => words(&["lobby"]),
         "document" | "text" => texts.clone(),
         "job" => jobs.clone(),
-        "round" | "answer" => words(&["1", "2"]),
-        "key" => Vec::from([api::SAVED_SUMMARIES, api::SAVED_FIGURES].map(|it| api::url_part(it) + "1")),
+        "round" => words(&["1", "2"]),
+        "answer" => vec![ANSWER.to_string()],
+        "key" => Vec::from([SAVED_SUMMARIES, SAVED_FIGURES].map(|it| api::url_part(it) + "1")),
         "documents" | "a" | "b" => [&texts[..], jobs, &words(&["*", "unknown", "no=such", "id!=x"])].concat(),
         "by" | "sort" | "field" => words(&["*", "other", "author", "id", "unknown"]),
         "after" => words(&["0"]),
@@ -374,12 +406,12 @@ async fn a_hand_in_and_its_shared_answer_appear_when_the_round_is_revealed_but_n
     let room = Room::start().await;
     room.plant().await;
     let [.., reader, viewer] = &room.links[..] else { unreachable!() };
-    assert_eq!(viewer.get("answers/1").await.status, 404);
+    assert_eq!(viewer.get(&format!("answers/{ANSWER}")).await.status, 404);
 
     room.reveal(2).await;
     let found = reader.get("find?phrase=the").await.ok().text();
     assert!(found.contains("zzessay") && !found.contains("zzdraft"), "{found}");
-    let answer = viewer.get("answers/1").await.ok().text();
+    let answer = viewer.get(&format!("answers/{ANSWER}")).await.ok().text();
     assert!(answer.contains("zzsaved") && !answer.contains("zztitle"), "{answer}");
 }
 
@@ -397,12 +429,14 @@ async fn a_contributors_node_neither_receives_nor_stores_private_texts() {
     let recording = received.path().join("guest.recording");
     let mut guest = TestNode::start_with(&link, "guest", &["--record", recording.to_str().unwrap()]);
 
-    // Every member's log has the most and the least frequent words of a count, so a marker is neither.
-    let frequent = String::from_iter((0..2_000).map(|number| format!("w{} ", number / 2)));
-    let text_with = |marker: &str| format!("a {frequent}{marker}");
+    let text_with = |marker: &str| format!("a {marker} {marker}");
     manager.post("rounds", r#"{"name":"First"}"#).await;
     room.hand_in(1, "Ana", "Home", &text_with("zzdraft")).await;
-    room.hand_in(1, "Ana", "Home", &text_with("zzessay")).await;
+    let essay = room.hand_in(1, "Ana", "Home", &text_with("zzessay")).await;
+    room.save_answer(&essay, &json!({"title": "zzsaved"}), &json!({"tables": [["zzessay"]]})).await;
+    assert!(
+        manager.post("ngrams?name=exam", &text_with("zzcounted")).await.to_string().contains("a zzcounted")
+    );
     manager.post("count?name=exam", &text_with("zzcounted")).await;
     let table = format!("id,other,text\nzzrowname,zztemporarycell,{}\n", text_with("zztemporaryrow"));
     manager.post("documents?name=marks.csv&column=text&rows=true&keep=false", &table).await;
@@ -427,7 +461,9 @@ async fn a_contributors_node_neither_receives_nor_stores_private_texts() {
 
     for place in [received.path(), guest.data()] {
         assert!(!files_with(place, "zzshared").is_empty(), "{place:?}");
-        for marker in ["zzdraft", "zzessay", "zzcounted", "zzrowname", "zztemporarycell", "zztemporaryrow"] {
+        for marker in
+            ["zzdraft", "zzessay", "zzsaved", "zzcounted", "zzrowname", "zztemporarycell", "zztemporaryrow"]
+        {
             assert_eq!(files_with(place, marker), [], "{marker}");
         }
     }
@@ -443,15 +479,11 @@ async fn a_shared_answer_ends_when_one_of_its_rows_is_deleted() {
     let summary = json!({
         "title": "Words", "texts": 2, "selection": "", "fingerprint": tables["fingerprint"], "is_shared": true,
     });
-    let figures =
-        json!({"pictures": [], "tables": [], "versions": [[tables["tables"][0]["id"], "survey.csv"]]});
-    for (prefix, value) in [(api::SAVED_SUMMARIES, summary), (api::SAVED_FIGURES, figures)] {
-        manager.send(Method::PUT, &format!("kv/{}1", api::url_part(prefix)), &value.to_string()).await.ok();
-    }
+    room.save_answer(&tables["tables"][0]["id"], &summary, &json!({"pictures": [], "tables": []})).await;
 
     room.add_last_text().await;
-    assert_eq!(viewer.get("answers/1").await.status, 200);
+    assert_eq!(viewer.get(&format!("answers/{ANSWER}")).await.status, 200);
     let row = manager.get("documents?documents=P1").await.ok().json()["documents"][0]["id"].take();
     manager.send(Method::DELETE, &format!("documents/{}", row.as_str().unwrap()), "").await.ok();
-    assert_eq!(viewer.get("answers/1").await.status, 404);
+    assert_eq!(viewer.get(&format!("answers/{ANSWER}")).await.status, 404);
 }

@@ -74,6 +74,7 @@ impl<'a> Planner<'a> {
         let stands = match &upload.placement {
             Placement::Table(version) => return self.table(new, version, upload),
             Placement::Nowhere => return Ok(self.finish()),
+            Placement::SavedAnswer { .. } => return self.check_manages().map(|()| self.finish()),
             _ if text.is_temporary => self.replace(&new, Vec::new()),
             Placement::File { file, intent } => self.place_file(&new, *file, *intent, container)?,
             Placement::Project { reading, part } => {

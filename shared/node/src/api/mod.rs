@@ -211,6 +211,8 @@ pub enum Request {
     },
     /// Answered with [`Reply::Texts`].
     ListTexts,
+    /// Answered with [`Reply::Documents`]. An upload saves an answer, and [`Request::DeleteTexts`] deletes it.
+    ListSavedAnswers,
 }
 
 impl Request {
@@ -223,6 +225,7 @@ impl Request {
                 | Request::GetDocument { .. }
                 | Request::GetTextsVersion
                 | Request::ListTexts
+                | Request::ListSavedAnswers
                 | Request::ListFields { .. }
                 | Request::ReadCatalogue { .. }
                 | Request::SetFields { .. }
@@ -280,6 +283,7 @@ impl Request {
             | Request::DescribeUpload { .. }
             | Request::ReadCatalogue { .. }
             | Request::ListTexts
+            | Request::ListSavedAnswers
             | Request::AskMembers => false,
         }
     }

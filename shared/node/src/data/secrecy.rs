@@ -52,7 +52,7 @@ fn blocks_of<'a>(machine: &'a StateMachine, text: &'a Document) -> &'a [BlockRef
 /// Decides which blocks a member may fetch.
 #[derive(Debug, Default)]
 pub(crate) struct Secrecy {
-    /// The blocks of the shared texts, as of the entry `listed_at`.
+    /// The blocks of the shared texts and of the saved answers about them, as of the entry `listed_at`.
     shared: BTreeSet<Hash>,
     listed_at: Index,
 }
@@ -97,6 +97,12 @@ impl Secrecy {
             self.listed_at = context.applied;
             for text in context.state.documents.values().filter(|text| is_shared(context.machine, text)) {
                 self.shared.extend(blocks_of(context.machine, text).iter().map(|block| block.hash));
+            }
+
+            let is_shared = |text| are_shared(context.machine, &[text]);
+            for answer in context.machine.saved_answers().filter(|answer| answer.is_answer_about(&is_shared))
+            {
+                self.shared.extend(answer.blocks.iter().map(|block| block.hash));
             }
         }
         self.shared.contains(&hash)

@@ -36,6 +36,7 @@ pub(crate) enum Query {
     TextsVersion,
     /// All texts with their fields.
     Texts,
+    SavedAnswers,
     /// For [`Edits`](crate::edits::Edits), which reads the state itself.
     Catalogue,
 }

@@ -135,6 +135,7 @@ impl Requests {
                 Ok(Reply::Fields(map_of(fields), Identities(map_of(identity))))
             }
             Query::TextsVersion => Ok(Reply::TextsVersion(self.listings.texts_version)),
+            Query::SavedAnswers => Ok(Reply::Documents(context.machine.saved_answers().cloned().collect())),
             Query::Catalogue => Ok(Reply::Done),
             Query::Jobs => return self.listings.begin(context, request, Listing::Jobs([].into())),
             Query::Document(id) => document(state, id),

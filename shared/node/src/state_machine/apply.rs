@@ -401,7 +401,7 @@ impl StateMachine {
 
         let renamed = match known.body {
             Body::WordList { .. } => known.clone().into_word_list(name),
-            Body::Text | Body::Table => Document { name, ..known.clone() },
+            Body::Text | Body::Table | Body::SavedAnswer { .. } => Document { name, ..known.clone() },
         };
         // The name of a word list is longer than its title.
         check_name(&renamed.name).map_err(Rejection::Invalid)?;

@@ -3,6 +3,7 @@
 //! It is deterministic, and knows nothing of Raft, clocks or networks. Its only time source is the leader's timestamp on each
 //! command, so members that apply the same log have identical state, which [`StateMachine::digest`] verifies.
 
+mod answers;
 mod apply;
 mod cache;
 mod command;

@@ -36,11 +36,14 @@ pub(crate) struct Indexes {
     spellings: BTreeMap<String, BTreeMap<String, u32>>,
     /// The identities of the texts outside the trash.
     identities: Map<DocumentId, Identity>,
+    pub(super) saved_answers: BTreeSet<DocumentId>,
 }
 
 impl Indexes {
     pub(super) fn of(state: &State) -> Indexes {
+        let hidden = state.trash.values().map(|trashed| &trashed.document);
         let mut indexes = Indexes {
+            saved_answers: hidden.filter(|it| it.is_saved_answer()).map(|answer| answer.id).collect(),
             temporary: state.documents.values().filter_map(expiry).collect(),
             tombstones: state.removed.iter().map(|(id, at)| (*at, *id)).collect(),
             texts: state.documents.values().flat_map(index_keys).collect(),
@@ -223,8 +226,12 @@ impl StateMachine {
         let former = self.state.trash.remove(&id);
         if let Some(former) = &former {
             self.sums.remove(Fingerprint::of(TRASH, &id, former));
+            self.indexes.saved_answers.remove(&id);
         }
         if let Some(text) = text {
+            if text.document.is_saved_answer() {
+                self.indexes.saved_answers.insert(id);
+            }
             self.sums.add(Fingerprint::of(TRASH, &id, &text));
             self.state.trash.insert(id, text);
         }

@@ -44,10 +44,11 @@ pub struct State {
 }
 
 impl State {
-    /// Whether no text, job, key or round has been stored.
+    /// Whether no text, job, key, saved answer or round has been stored.
     pub fn is_unused(&self) -> bool {
-        let State { documents, removed, jobs, keys, catalogue, .. } = self;
+        let State { documents, trash, removed, jobs, keys, catalogue, .. } = self;
         documents.is_empty()
+            && trash.is_empty()
             && removed.is_empty()
             && jobs.is_empty()
             && keys.version() == Version::default()
@@ -55,7 +56,7 @@ impl State {
     }
 }
 
-/// A stored text, table or word list. Its encoding is in [`migrate`](super::migrate), since earlier levels share it.
+/// A stored text, table, word list or saved answer. Its encoding is in [`migrate`](super::migrate), since earlier levels share it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Document {
     pub id: DocumentId,
@@ -82,6 +83,11 @@ pub enum Body {
     WordList {
         title: String,
     },
+    /// The figures of an answer. No list of documents has it, and only those who see all its texts may read it.
+    SavedAnswer {
+        /// The texts and tables that it is about. It is empty if they were too many, and then only managers read the answer.
+        texts: Vec<DocumentId>,
+    },
 }
 
 impl Document {
@@ -104,8 +110,18 @@ impl Document {
     pub fn word_list(&self) -> Option<&str> {
         match &self.body {
             Body::WordList { title } => Some(title),
-            Body::Text | Body::Table => None,
+            Body::Text | Body::Table | Body::SavedAnswer { .. } => None,
         }
+    }
+
+    pub fn is_saved_answer(&self) -> bool {
+        matches!(self.body, Body::SavedAnswer { .. })
+    }
+
+    /// Whether this is a saved answer that names its texts, and all of those are seen.
+    pub fn is_answer_about(&self, is_seen: &dyn Fn(DocumentId) -> bool) -> bool {
+        let Body::SavedAnswer { texts } = &self.body else { return false };
+        !texts.is_empty() && texts.iter().all(|text| is_seen(*text))
     }
 
     /// Makes it the word list with this title. It gets the name by which the HTTP API lists and selects that list.

@@ -171,7 +171,7 @@ impl StateMachine {
         Ok(())
     }
 
-    fn is_taken(&self, id: DocumentId) -> bool {
+    pub(super) fn is_taken(&self, id: DocumentId) -> bool {
         self.stored_text(id).is_some() || self.state.removed.contains_key(&id)
     }
 

@@ -20,7 +20,7 @@ const STALE_PLAN: Rejection = Rejection::KeyConflict { current: None };
 
 static NO_FIELDS: TextFields = TextFields::new();
 
-/// A text in the trash, or the manifest of a table. To the readers of the documents it looks deleted.
+/// A text in the trash, the manifest of a table, or a saved answer. To the readers of the documents it looks deleted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Trashed {
     pub document: Document,
@@ -252,6 +252,9 @@ impl StateMachine {
             Some(Uploaded::WordList { text, title }) => {
                 self.add_document(text.into_document(at, by).into_word_list(title), changes)?
             }
+            Some(Uploaded::SavedAnswer { figures, texts }) => {
+                self.save_answer(figures.into_document(at, by), texts, changes)?
+            }
             Some(Uploaded::Repeated { upload, text }) => self.end_upload(at, upload, text, changes),
             Some(Uploaded::Table(manifest, version)) => {
                 self.commit_table((at, by), manifest, *version, changes)?
@@ -356,6 +359,7 @@ impl StateMachine {
         }
 
         for &id in ids {
+            self.delete_answer(at, id, changes);
             self.evict(at, self.state.catalogue.trashed_versions(id), changes);
             let _is_gone = self.delete_document(at, id, results, changes);
         }

@@ -1,4 +1,4 @@
-//! The upload that a commit turns into a stored text, table or word list.
+//! The upload that a commit turns into a stored text, table, word list or saved answer.
 
 use super::{BlockRef, Command, Origin, Retention};
 use base::ids::DocumentId;
@@ -20,6 +20,10 @@ pub enum Uploaded {
         text: NewText,
         title: String,
     },
+    SavedAnswer {
+        figures: NewText,
+        texts: Vec<DocumentId>,
+    },
 }
 
 impl Uploaded {
@@ -28,7 +32,7 @@ impl Uploaded {
         match self {
             Uploaded::New(text) | Uploaded::WordList { text, .. } => Some(text.id),
             Uploaded::Table(_, version) if version.earlier.is_none() => Some(version.table),
-            Uploaded::Table(..) | Uploaded::Repeated { .. } => None,
+            Uploaded::Table(..) | Uploaded::Repeated { .. } | Uploaded::SavedAnswer { .. } => None,
         }
     }
 }

@@ -7,11 +7,12 @@ use crate::RequestId;
 use crate::api::{ErrorCode, Reply, Request, RequestError};
 use crate::state_machine::migrate::levels::LOCALITY;
 use crate::state_machine::{
-    Call, Command, Condition, Document, KeyChange, KeyOperation, Retention, Sequence, SessionId, TextFields,
+    Call, Command, Document, Retention, Sequence, SessionId, StateMachine, TextFields,
 };
 use crate::testing::Cluster;
 use crate::wire::invitation::Permission;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};
+use base::limits;
 use base::time::Duration;
 use bytes::Bytes;
 use catalogue::identity::Intent;
@@ -244,18 +245,54 @@ fn whatever_a_person_removes_leaves_every_disk_within_a_minute() {
     }
 }
 
-#[test]
-fn a_deleted_saved_answer_leaves_every_disk_within_a_minute() {
-    let (mut cluster, nodes) = with_servers(904, 3);
-    let key = || "wordraft/figures/1".parse().unwrap();
-    cluster.ask(nodes[0], Request::ChangeKey { change: KeyChange::put(key(), "zqphrase".into()) }).unwrap();
-    cluster.run_for(MINUTE);
-    assert!(is_on_disk(&mut cluster, nodes[1], "zqphrase"));
+pub(super) fn saved_answers(cluster: &mut Cluster, at: NodeId) -> Vec<Document> {
+    let Ok(Reply::Documents(answers)) = cluster.ask(at, Request::ListSavedAnswers) else { panic!("no list") };
+    answers
+}
 
-    let change = KeyChange { key: key(), condition: Condition::Any, operation: KeyOperation::Delete };
-    cluster.ask(nodes[0], Request::ChangeKey { change }).unwrap();
+pub(super) fn save_answer(
+    cluster: &mut Cluster,
+    at: NodeId,
+    figures: &str,
+    texts: &[DocumentId],
+) -> Result<Document, RequestError> {
+    let details = Upload::new(Placement::SavedAnswer { texts: texts.to_vec() }, Default::default());
+    let upload = begin(cluster, at, "saved answer", figures.as_bytes(), details)?;
+    match cluster.ask(at, Request::FinishUpload { upload, origin: None })? {
+        Reply::Document(answer) => Ok(*answer),
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn a_saved_answer_is_no_text_and_leaves_every_disk_within_a_minute_of_its_deletion() {
+    let (mut cluster, nodes) = with_servers(904, 3);
+    let answer = save_answer(&mut cluster, nodes[0], "zqphrase", &[]).unwrap();
+    cluster.run_for(10 * MINUTE);
+    assert!(nodes.iter().all(|node| is_on_disk(&mut cluster, *node, "zqphrase")));
+    assert_eq!(cluster.ask(nodes[1], Request::ListDocuments), Ok(Reply::Documents(Vec::new())));
+    assert_eq!(saved_answers(&mut cluster, nodes[1]), std::slice::from_ref(&answer));
+
+    let restored = StateMachine::restore(&cluster.node(nodes[1]).machine().snapshot()).unwrap();
+    assert_eq!(Vec::from_iter(restored.saved_answers()), [&answer]);
+
+    let delete = Request::DeleteTexts { ids: vec![answer.id], rows: Vec::new(), keeps_results: false };
+    cluster.ask(nodes[0], delete).unwrap();
     cluster.run_for(MINUTE);
+    assert_eq!(saved_answers(&mut cluster, nodes[1]), []);
     assert!(nodes.iter().all(|node| !is_on_disk(&mut cluster, *node, "zqphrase")));
+}
+
+#[test]
+fn saved_answers_and_their_texts_are_limited() {
+    let (mut cluster, nodes) = with_servers(906, 1);
+    let too_many = vec![DocumentId::from_bytes([1; 10]); limits::SAVED_ANSWER_TEXTS_MAX + 1];
+    assert!(save_answer(&mut cluster, nodes[0], "{}", &too_many).unwrap_err().message.contains("at most"));
+
+    for _ in 0..limits::SAVED_ANSWERS_MAX {
+        save_answer(&mut cluster, nodes[0], "{}", &[]).unwrap();
+    }
+    assert!(save_answer(&mut cluster, nodes[0], "{}", &[]).unwrap_err().message.contains("delete some"));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! A contributor's node gets no block, task or partial of a private text.
 
-use super::catalogue::{MINUTE, edit, store};
+use super::catalogue::{MINUTE, edit, save_answer, store};
 use super::stories::{put_chunk, result, submit, with_servers};
 use crate::api::{ErrorCode, Reply, Request};
 use crate::state_machine::{BlockRef, Document, Job, JobKind, JobOptions, Retention};
@@ -100,6 +100,37 @@ fn holders_refuse_private_blocks_and_results_until_a_round_is_revealed() {
     assert_eq!(blocks.map(|block| can_fetch(&mut cluster, guest, block)), [false, false, false, false, true]);
     edit(&mut cluster, server, Edit::SetRound { number: 1, state: RoundState::Revealed }).unwrap();
     assert_eq!(blocks.map(|block| can_fetch(&mut cluster, guest, block)), [false, true, true, false, true]);
+}
+
+#[test]
+fn a_contributor_reads_a_saved_answer_only_with_all_its_texts_and_saves_none() {
+    let (mut cluster, server, guest) = classroom(1206);
+    let essay = hand_in(&mut cluster, server, "zqessay").id;
+    let novel =
+        store(&mut cluster, server, "novel", b"zqshared", Upload::new(Placement::ALONE, Default::default()))
+            .unwrap()
+            .id;
+    let answers: [(&str, &[_]); 3] = [("of one", &[novel]), ("of both", &[novel, essay]), ("of many", &[])];
+    let blocks =
+        answers.map(|(figures, texts)| save_answer(&mut cluster, server, figures, texts).unwrap().blocks[0]);
+
+    assert_eq!(blocks.map(|block| can_fetch(&mut cluster, guest, block)), [true, false, false]);
+    edit(&mut cluster, server, Edit::SetRound { number: 1, state: RoundState::Revealed }).unwrap();
+    assert_eq!(blocks.map(|block| can_fetch(&mut cluster, guest, block)), [true, true, false]);
+
+    assert!(save_answer(&mut cluster, guest, "forged", &[novel]).is_err());
+}
+
+#[test]
+fn the_log_has_the_figures_of_a_private_count_but_not_its_words() {
+    let (mut cluster, server, guest) = classroom(1207);
+    let essay = hand_in(&mut cluster, server, "zqessay");
+    let job = submit(&mut cluster, server, &[essay.id], Mode::Unicode);
+    result(&mut cluster, server, job);
+
+    assert_eq!(result(&mut cluster, guest, job).summary.top[0].count, 30_000);
+    let state = cluster.node(guest).machine().snapshot();
+    assert!(!String::from_utf8_lossy(&state).contains("zqessay"));
 }
 
 #[test]

@@ -174,6 +174,7 @@ impl NewTable {
             Placement::HandIn { .. }
             | Placement::DownloadedHandIn(_)
             | Placement::Table(_)
+            | Placement::SavedAnswer { .. }
             | Placement::Nowhere => None,
         }
     }

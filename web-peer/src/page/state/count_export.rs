@@ -11,7 +11,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use tables::Format;
 use web_sys::{Blob, BlobPropertyBag};
-use words::{CSV_HEADER, Entry, put_csv_line};
+use words::{CSV_HEADER, Entry, SummaryBuilder, put_csv_line};
 
 /// Bytes buffered per frequency before they move into a blob.
 const LINES_BYTES: usize = 64 << 10;
@@ -49,19 +49,29 @@ pub async fn file(
     texts: TextsOfJob,
 ) -> Result<Blob, RequestError> {
     let JobState::Done(result) = &job.state else { return Err(broken_table("it is not there yet")) };
-    let rows = csv(controller, result).await?;
+    // The summary of a private count lacks its words.
+    let mut summary = SummaryBuilder::new(result.summary.top.len());
+    let rows = csv(controller, result, &mut summary).await?;
+    let result = JobResult { summary: summary.finish(result.summary.totals), ..JobResult::clone(result) };
+    let job = Job { state: JobState::Done(Box::new(result)), ..job.clone() };
+
     let mut files = Files::start(&controller.build_notice()).await.map_err(broken_table)?;
-    files.ask(&ToFiles::Write { form, job: Box::new(job.clone()), texts }, &rows);
+    files.ask(&ToFiles::Write { form, job: Box::new(job), texts }, &rows);
     match files.hear().await {
         Some((FromFiles::Table, Attachment::Blob(file))) => Ok(file),
         _ => Err(broken_table("it is too large for this browser")),
     }
 }
 
-/// Sorted by descending frequency, then by word. Tables are stored by word, so a bucket sort is enough.
-async fn csv(controller: &Controller, result: &JobResult) -> Result<Blob, RequestError> {
+/// Sorted by descending frequency, then by word. Tables are stored by word, so a bucket sort is enough. `summary` is given each entry.
+async fn csv(
+    controller: &Controller,
+    result: &JobResult,
+    summary: &mut SummaryBuilder,
+) -> Result<Blob, RequestError> {
     let mut by_count: BTreeMap<Reverse<u64>, Lines> = BTreeMap::new();
     for_each(controller, result, |entry| {
+        summary.add(entry);
         by_count.entry(Reverse(entry.count)).or_default().put(entry.word, entry.count)
     })
     .await?;

@@ -41,7 +41,7 @@ pub fn use_recognised(model: &Model) -> Recognition {
     counts.sort_by_key(|(_, summary)| Reverse(summary.totals.total));
 
     let largest = counts.first().filter(|(id, summary)| {
-        summary.totals.unique > summary.top.len() as u64
+        summary.totals.unique > summary.readable_top().len() as u64
             && !(address::hides_texts() && model.jobs[id].shows_passages())
     });
     let sample =
@@ -51,7 +51,7 @@ pub fn use_recognised(model: &Model) -> Recognition {
 
     let more =
         largest.iter().flat_map(|(_, answer)| &**answer).flat_map(|list| &list.words).map(|word| &*word.word);
-    let tops = counts.iter().take(COUNTS_MAX).flat_map(|(_, summary)| summary.top.iter().take(50));
+    let tops = counts.iter().take(COUNTS_MAX).flat_map(|(_, summary)| summary.readable_top().iter().take(50));
     let words = tops.filter_map(|word| str::from_utf8(&word.prefix).ok()).chain(more);
     let words = Vec::from_iter(words.filter(|word| word.len() <= WORD_BYTES_MAX).collect::<BTreeSet<_>>());
 

@@ -23,12 +23,9 @@ pub fn newest(model: &Model) -> Option<&Rc<Job>> {
     model.jobs.values().filter(|job| job.is_slow()).max_by_key(|job| job.submitted_at)
 }
 
+/// The text of the latest slow count, if it has not expired.
 pub fn stored_text(model: &Model) -> Option<DocumentId> {
-    model
-        .documents
-        .values()
-        .find(|text| text.name == TEXT_NAME && text.bytes == TEXT_BYTES)
-        .map(|text| text.id)
+    newest(model)?.documents.first().copied().filter(|text| model.documents.contains_key(text))
 }
 
 /// Unless it is `known`. `on_stored` gets the bytes so far.
@@ -45,6 +42,7 @@ pub async fn store_text(
     let client = controller.client().ok_or("This page is not a member of the cluster.")?;
     let text = blob_of(&generate().await).ok_or("The browser has no memory for the text.")?;
     let options = UploadOptions {
+        id: None,
         name: TEXT_NAME.to_owned(),
         retention: Retention::Transient,
         origin: None,

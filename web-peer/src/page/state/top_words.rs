@@ -41,7 +41,8 @@ pub fn use_top(
     limit: u64,
 ) -> Option<Result<Top, String>> {
     let is_plain = prefix.is_empty() && hidden.is_empty();
-    let is_known = is_plain && result.summary.top.len() as u64 >= limit.min(result.summary.totals.unique);
+    let top = result.summary.readable_top();
+    let is_known = is_plain && top.len() as u64 >= limit.min(result.summary.totals.unique);
 
     let listing = listing(job, hidden).parameter("prefix", Some(prefix)).page(Some(limit), None);
     let path = if is_known { String::new() } else { listing.into_path() };
@@ -50,8 +51,8 @@ pub fn use_top(
     let latest = latest.filter(|fetched| but_limit(&fetched.path) == but_limit(&path));
     use_warnings_of(latest.clone());
 
-    if is_plain && latest.is_none() && !result.summary.top.is_empty() || is_known {
-        let top = result.summary.top.iter().take(limit as usize);
+    if is_plain && latest.is_none() && !top.is_empty() || is_known {
+        let top = top.iter().take(limit as usize);
         let bars =
             top.map(|word| WordCount { label: text_of(word), value: word.count }).collect::<Vec<WordCount>>();
         let has_more = result.summary.totals.unique > bars.len() as u64;

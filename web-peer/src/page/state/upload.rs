@@ -400,8 +400,13 @@ impl Controller {
         let guess =
             origin.encoding.clone().filter(|_| text.is_encoding_doubtful).map(|name| (name, text.foreign));
 
-        let options =
-            UploadOptions { name: name.clone(), retention: Retention::Keep, origin: Some(origin), details };
+        let options = UploadOptions {
+            id: None,
+            name: name.clone(),
+            retention: Retention::Keep,
+            origin: Some(origin),
+            details,
+        };
         let Placed { document, report, .. } = match client.upload(content, options, on_progress).await? {
             Ok(placed) => placed,
             Err(Unplaced::InDoubt(doubt)) => return Ok(Taken::InDoubt { doubt, file }),

@@ -32,6 +32,7 @@ pub async fn store(controller: &Controller, mut file: InputFile) -> Result<Strin
     let details =
         Upload { word_list: Some(file.name.clone()), ..Upload::new(Placement::ALONE, Fields::new()) };
     let options = UploadOptions {
+        id: None,
         name: file.name,
         retention: Retention::Keep,
         origin: None,

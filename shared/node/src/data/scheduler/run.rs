@@ -252,6 +252,10 @@ impl Run {
         if result.documents.len() == 1 {
             result.documents.clear();
         }
+        // The result goes into the log, which contributors have too.
+        if self.is_private {
+            result.summary.withhold_words();
+        }
         result
     }
 

@@ -36,7 +36,10 @@ impl Command {
             Command::DeleteDocumentOnly { .. } | Command::RenameDocument { .. } => KEPT_RESULTS,
             Command::DeleteTexts { .. } => IDENTITIES,
             Command::Commit { uploaded, .. }
-                if matches!(uploaded.as_deref(), Some(Uploaded::WordList { .. })) =>
+                if matches!(
+                    uploaded.as_deref(),
+                    Some(Uploaded::WordList { .. } | Uploaded::SavedAnswer { .. })
+                ) =>
             {
                 IDENTITIES
             }

@@ -41,7 +41,7 @@ pub fn Share(Props { model, question, mode, settings, answer }: &Props) -> Html 
     };
     // Those who manage a class decide who else sees its work.
     let is_pupil = model.kept_as.is_some() && address::permission() == Permission::Contribute;
-    // Saved answers are keys, which no such link can read.
+    // Such a link is no member, and cannot list the saved answers.
     if is_pupil || matches!(question, Question::Saved { .. }) {
         return Html::default();
     }

@@ -102,9 +102,9 @@ impl Store {
     }
 }
 
-/// A saved answer may be about texts that this link does not see.
+/// A saved answer of an earlier release may be about texts that this link does not see.
 fn is_seen(key: &Key) -> bool {
-    is_for_manager() || !api::is_saved_answer(key.as_str())
+    is_for_manager() || !api::migrate::is_saved_answer(key.as_str())
 }
 
 fn preview(value: &[u8]) -> String {

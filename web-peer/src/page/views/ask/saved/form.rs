@@ -1,7 +1,7 @@
 //! *Save*: keeps the figures on show, with the versions of their texts.
 
 use super::command::command;
-use super::store::{self, Figures, SAVED_MAX, Summary};
+use super::store::{self, Figures, Saved, Summary};
 use super::use_saved;
 use crate::page::browser::address::{self, RoomAddress};
 use crate::page::browser::format::{capitalised, count};
@@ -17,15 +17,15 @@ use crate::page::widgets::markup::{value_in, warning};
 use crate::page::widgets::popover::close_menu;
 use crate::site::is_site;
 use base::ids::DocumentId;
+use base::limits::{SAVED_ANSWER_TEXTS_MAX, SAVED_ANSWERS_MAX};
 use base::time::Time;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
-/// Together they fit into the value of a key.
+/// These limits keep an answer small, since the list reads all of them.
 const CELLS_MAX: usize = 6000;
 const PICTURE_BYTES_MAX: usize = 200_000;
-const VERSIONS_MAX: usize = 3000;
 const QUOTATIONS_MAX: usize = 50;
 
 /// What there is to say about the answer on show, apart from its figures.
@@ -90,15 +90,17 @@ pub fn SaveForm(props: &Props) -> Html {
             let reload = reload.clone();
             stage.set(Stage::Saving);
             controller.spawn(async move |controller| {
-                let outcome = store::save(&controller, &summary, &figures.await).await;
+                let outcome =
+                    store::save(&controller, store::new_id(), &Saved { summary, figures: figures.await })
+                        .await;
                 stage.set(outcome.map_or_else(Stage::Failed, |()| Stage::Saved));
                 reload.emit(());
             });
         }
     };
 
-    if saved.list.len() >= SAVED_MAX {
-        return html! { <p>{ format!("This room has {SAVED_MAX} saved answers. Delete some first.") }</p> };
+    if saved.list.len() >= SAVED_ANSWERS_MAX {
+        return html! { <p>{ format!("This room has {SAVED_ANSWERS_MAX} saved answers. Delete some first.") }</p> };
     }
     let is_ready = !offered.is_empty() && props.selected.is_some();
     let show = controller
@@ -143,7 +145,6 @@ pub(super) fn summary(props: &Props, title: String) -> Summary {
     let current = fingerprint(&props.model, &selected);
     let outdated = props.fingerprints.iter().find(|of_answer| **of_answer != current).cloned();
     Summary {
-        id: store::new_id(),
         title,
         saved_at: Time::from_millis(now),
         by: props.model.me.as_ref().map(|me| me.name.clone()).unwrap_or_default(),
@@ -179,7 +180,7 @@ pub(super) async fn figures(props: Props, offered: Vec<Offered>, frame: NodeRef)
 
     let selected = props.selected.unwrap_or_default();
     let counted = texts_of_compared_counts(&props.model, &selected);
-    if selected.singles.len() + counted.len() <= VERSIONS_MAX {
+    if selected.singles.len() + counted.len() <= SAVED_ANSWER_TEXTS_MAX {
         figures.versions = names_of(&props.model, &selected);
         figures.versions.extend(counted.into_iter().map(|text| (text, props.model.document_name(text))));
     } else {

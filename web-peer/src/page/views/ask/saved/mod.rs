@@ -2,6 +2,7 @@
 
 mod command;
 mod form;
+mod migrate;
 mod shared;
 mod store;
 
@@ -20,9 +21,10 @@ use crate::page::state::question::Question;
 use crate::page::widgets::copyable::Copyable;
 use crate::page::widgets::export::Quotation;
 use crate::page::widgets::markup::warning;
+use node::state_machine::Document;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use store::{Figures, Summary};
+use store::{Figures, Saved};
 use yew::prelude::*;
 
 /// On each side of a quoted hit.
@@ -34,7 +36,7 @@ const NAMED_MAX: usize = 10;
 /// The context that has the room's saved answers.
 #[derive(Clone, Default, PartialEq)]
 pub struct SavedAnswers {
-    list: Rc<Vec<Summary>>,
+    list: Rc<Vec<Document>>,
     trouble: Option<String>,
     reload: Callback<()>,
 }
@@ -54,14 +56,18 @@ pub fn use_saved() -> SavedAnswers {
 #[hook]
 pub fn use_saved_answers(model: &Model) -> SavedAnswers {
     let controller = use_controller();
-    let listed = use_state_eq(|| Ok(Rc::default()));
+    let listed = use_state_eq(|| (Rc::default(), None));
     let texts = use_mut_ref(|| model.documents.clone());
     texts.replace(model.documents.clone());
     let reload = use_callback(listed.setter(), move |(), listed| {
         let listed = listed.clone();
         let texts = texts.borrow().clone();
         controller.spawn(async move |controller| {
-            listed.set(store::list(&controller, &|text| texts.contains_key(&text)).await.map(Rc::new));
+            let moved = if is_for_manager() { migrate::move_answers(&controller).await } else { Ok(()) };
+            listed.set(match store::list(&controller, &|text| texts.contains_key(&text)).await {
+                Ok(list) => (Rc::new(list), moved.err()),
+                Err(why) => (Rc::default(), Some(why)),
+            });
         });
     });
 
@@ -70,20 +76,21 @@ pub fn use_saved_answers(model: &Model) -> SavedAnswers {
         let reload = reload.clone();
         move |(is_member, _)| _ = is_member.then(|| reload.emit(()))
     });
-    SavedAnswers { list: (*listed).clone().unwrap_or_default(), trouble: (*listed).clone().err(), reload }
+    let (list, trouble) = (*listed).clone();
+    SavedAnswers { list, trouble, reload }
 }
 
 #[component]
 pub fn SavedList(ModelProps { model }: &ModelProps) -> Html {
     let saved = use_saved();
-    let card = |(at, summary): (usize, &Summary)| {
-        html! { <Card key={summary.id.clone()} model={model.clone()} summary={summary.clone()} is_latest={at == 0} /> }
+    let card = |(at, answer): (usize, &Document)| {
+        html! { <Card key={answer.id.to_string()} model={model.clone()} answer={answer.clone()} is_latest={at == 0} /> }
     };
     html! {
         <div id="saved">
             <h2 class="asked">{ "Saved answers" }</h2>
             if let Some(why) = &saved.trouble {
-                { warning(&format!("They can’t be listed: {why}.")) }
+                { warning(&format!("They can’t all be listed: {why}.")) }
             } else if saved.list.is_empty() {
                 <p class="hint">{ "None yet. Ask a question, and choose Save above its answer." }</p>
             }
@@ -95,27 +102,72 @@ pub fn SavedList(ModelProps { model }: &ModelProps) -> Html {
 #[derive(PartialEq, Properties)]
 struct CardProps {
     model: UseReducerHandle<Model>,
-    summary: Summary,
+    answer: Document,
     is_latest: bool,
 }
 
 #[component]
-fn Card(CardProps { model, summary, is_latest }: &CardProps) -> Html {
+fn Card(CardProps { model, answer, is_latest }: &CardProps) -> Html {
     let controller = use_controller();
-    let saved = use_saved();
-    let is_open = use_state(|| *is_latest);
-    let figures = use_state(|| None);
-    use_effect_with(*is_open && figures.is_none(), {
+    let reload = use_saved().reload;
+    let saved = use_state(|| None);
+    use_effect_with(answer.clone(), {
         let controller = controller.clone();
-        let figures = figures.setter();
-        let id = summary.id.clone();
-        move |is_wanted| {
-            if *is_wanted {
-                controller
-                    .spawn(async move |it| figures.set(Some(store::figures(&it, &id).await.map(Rc::new))));
-            }
+        let saved = saved.setter();
+        move |answer| {
+            let answer = answer.clone();
+            controller.spawn(async move |it| saved.set(Some(store::read(&it, &answer).await.map(Rc::new))));
         }
     });
+
+    let id = answer.id;
+    let delete_button = |question: String| {
+        let reload = reload.clone();
+        let delete = controller.on_click(move |controller| {
+            let reload = reload.clone();
+            if address::confirm(&question) {
+                controller.spawn(async move |controller| {
+                    if let Err(why) = store::delete(&controller, id).await {
+                        controller.report(why);
+                    }
+                    reload.emit(());
+                });
+            }
+        });
+        html! { if is_for_manager() { <button class="link delete" onclick={delete}>{ "Delete" }</button> } }
+    };
+
+    let content = match &*saved {
+        None => Html::default(),
+        Some(Ok(saved)) => {
+            let delete =
+                delete_button(format!("Delete the saved answer “{}” for everyone?", saved.summary.title));
+            html! { <Opened model={model.clone()} saved={saved.clone()} is_latest={*is_latest} {delete} /> }
+        }
+        Some(Err(why)) => html! {
+            <>
+                { warning(&format!("The answer of {} can’t be shown: {why}.", day_and_time(answer.added_at))) }
+                { delete_button("Delete this saved answer for everyone?".to_owned()) }
+            </>
+        },
+    };
+    html! { <article>{ content }</article> }
+}
+
+#[derive(PartialEq, Properties)]
+struct OpenedProps {
+    model: UseReducerHandle<Model>,
+    saved: Rc<Saved>,
+    is_latest: bool,
+    /// The button that deletes the answer.
+    delete: Html,
+}
+
+/// The inside of a card, once its answer has been read.
+#[component]
+fn Opened(OpenedProps { model, saved, is_latest, delete }: &OpenedProps) -> Html {
+    let summary = &saved.summary;
+    let is_open = use_state(|| *is_latest);
 
     let now = use_selected(model, &summary.selection, model.texts_changed);
     let is_same = use_memo((now.clone(), model.texts_changed), |(now, _)| {
@@ -128,54 +180,37 @@ fn Card(CardProps { model, summary, is_latest }: &CardProps) -> Html {
     };
 
     let query = summary.query.clone();
-    let id = summary.id.clone();
-    let question = format!("Delete the saved answer “{}” for everyone?", summary.title);
-    let delete = controller.on_click(move |controller| {
-        let id = id.clone();
-        let reload = saved.reload.clone();
-        if address::confirm(&question) {
-            controller.spawn(async move |controller| {
-                if let Err(why) = store::delete(&controller, &id).await {
-                    controller.report(why);
-                }
-                reload.emit(());
-            });
-        }
-    });
     let open = *is_open;
     html! {
-        <article>
+        <>
             <h3><button class="link" aria-expanded={open.to_string()} onclick={move |_| is_open.set(!open)}><bdi>{ &summary.title }</bdi></button></h3>
             <p class="choices">
                 { status }
                 <span class="quiet">{ format!("{}, saved {} by ", plural(summary.texts as u64, "text", "texts"), day_and_time(summary.saved_at)) }<bdi>{ &summary.by }</bdi></span>
                 <button class="link again" onclick={move |_| _ = Question::open_query(&query)}>{ "Ask again" }</button>
-                if is_for_manager() {
-                    <button class="link delete" onclick={delete}>{ "Delete" }</button>
-                }
+                { delete.clone() }
             </p>
-            { match figures.as_ref().filter(|_| open) {
-                Some(Ok(figures)) => html! { <Content model={model.clone()} figures={figures.clone()} now={now.filter(|_| *is_same == Some(false))} /> },
-                Some(Err(why)) => warning(&format!("It can’t be shown: {why}.")),
-                None => Html::default(),
-            } }
-        </article>
+            if open {
+                <Content model={model.clone()} saved={saved.clone()} now={now.filter(|_| *is_same == Some(false))} />
+            }
+        </>
     }
 }
 
 #[derive(PartialEq, Properties)]
 struct ContentProps {
     model: UseReducerHandle<Model>,
-    figures: Rc<Figures>,
+    saved: Rc<Saved>,
     /// The texts that the selection has today, if they have changed.
     now: Option<Ids>,
 }
 
 #[component]
-fn Content(ContentProps { model, figures, now }: &ContentProps) -> Html {
+fn Content(ContentProps { model, saved, now }: &ContentProps) -> Html {
+    let figures = &saved.figures;
     let is_main = figures.pictures.is_empty();
-    let tables = use_memo(figures.clone(), |figures| {
-        figures.tables.iter().map(|it| table(it, is_main)).collect::<Html>()
+    let tables = use_memo(saved.clone(), |saved| {
+        saved.figures.tables.iter().map(|it| table(it, is_main)).collect::<Html>()
     });
 
     let quotation = |Quotation { text, hit }: &Quotation| {
@@ -216,7 +251,7 @@ fn Content(ContentProps { model, figures, now }: &ContentProps) -> Html {
     }
 }
 
-/// An image runs no script, whoever has written the key.
+/// An image runs no script, whoever has saved the answer.
 fn picture([title, svg]: &[String; 2]) -> Html {
     html! { <img alt={title.clone()} src={format!("data:image/svg+xml,{}", js_sys::encode_uri_component(svg))} /> }
 }

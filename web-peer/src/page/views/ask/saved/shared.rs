@@ -1,7 +1,8 @@
 //! An answer that a view-only link could not ask for is saved, and its link shows the saved figures.
 
 use super::form::{self, Stage};
-use super::{picture, store, table};
+use super::store::{self, Saved};
+use super::{picture, table};
 use crate::page::browser::address::Address;
 use crate::page::browser::format::capitalised;
 use crate::page::browser::http::use_revised;
@@ -10,6 +11,7 @@ use crate::page::state::question::Question;
 use crate::page::widgets::copyable::CopyButton;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::warning;
+use base::limits::SAVED_ANSWERS_MAX;
 use bridge::files::OwnedSheet;
 use node::wire::fragment::Pass;
 use serde::Deserialize;
@@ -34,10 +36,11 @@ pub fn SavingLink(LinkProps { answer, address, pass, remark }: &LinkProps) -> Ht
     let id = use_memo((answer.query.clone(), answer.fingerprints.clone(), answer.selected.clone()), |_| {
         store::new_id()
     });
-    let progress = use_state_eq(|| (String::new(), Stage::Asking));
-    let stage = if progress.0 == *id { progress.1.clone() } else { Stage::Asking };
+    let id = *id;
+    let progress = use_state_eq(|| (id, Stage::Asking));
+    let stage = if progress.0 == id { progress.1.clone() } else { Stage::Asking };
 
-    if stage == Stage::Asking && saved.list.len() >= store::SAVED_MAX {
+    if stage == Stage::Asking && saved.list.len() >= SAVED_ANSWERS_MAX {
         return html! { <p>{ "To share this answer, delete a saved one first." }</p> };
     }
     if offered.is_empty() || answer.selected.is_none() {
@@ -48,22 +51,20 @@ pub fn SavingLink(LinkProps { answer, address, pass, remark }: &LinkProps) -> Ht
         let answer = answer.clone();
         let offered = offered.clone();
         let frame = frame.clone();
-        let id = id.clone();
         let is_done = matches!(stage, Stage::Saving | Stage::Saved);
         Callback::from(move |()| {
             if is_done {
                 return;
             }
             let mut summary = form::summary(&answer, capitalised(&answer.title));
-            summary.id = id.to_string();
             summary.is_shared = true;
             let figures = form::figures(answer.clone(), offered.clone(), frame.clone());
             let progress = progress.setter();
             let reload = saved.reload.clone();
-            progress.set((summary.id.clone(), Stage::Saving));
+            progress.set((id, Stage::Saving));
             controller.spawn(async move |controller| {
-                let outcome = store::save(&controller, &summary, &figures.await).await;
-                progress.set((summary.id, outcome.map_or_else(Stage::Failed, |()| Stage::Saved)));
+                let outcome = store::save(&controller, id, &Saved { summary, figures: figures.await }).await;
+                progress.set((id, outcome.map_or_else(Stage::Failed, |()| Stage::Saved)));
                 reload.emit(());
             });
         })

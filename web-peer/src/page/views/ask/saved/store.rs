@@ -1,24 +1,28 @@
-//! Saved answers are keys of the room, so they are replicated and backed up. They hold no passage of a text, only where it is.
+//! Saved answers are stored in the room as JSON, so they are replicated and backed up. They hold no passage of a text, only where it is.
 
 use crate::page::browser::address::is_for_manager;
+use crate::page::browser::saving::blob_of;
 use crate::page::state::controller::{Controller, describe};
 use crate::page::widgets::export::Quotation;
-use api::{SAVED_FIGURES as FIGURES, SAVED_SUMMARIES as SUMMARIES};
 use base::ids::DocumentId;
-use base::limits;
+use base::limits::SAVED_ANSWER_TEXTS_MAX;
 use base::time::Time;
 use bridge::files::OwnedSheet;
-use node::api::{Consistency, KeyQuery, Reply, Request};
-use node::state_machine::{Condition, Key, KeyChange, KeyOperation};
-use serde::de::DeserializeOwned;
+use bridge::{Attachment, UploadOptions};
+use catalogue::{Fields, Placement, Upload};
+use node::api::{Reply, Request};
+use node::state_machine::{Document, Retention};
 use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
 
-pub const SAVED_MAX: usize = 200;
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct Saved {
+    pub summary: Summary,
+    pub figures: Figures,
+}
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct Summary {
-    /// Later ones sort later.
-    pub id: String,
     pub title: String,
     pub saved_at: Time,
     pub by: String,
@@ -31,15 +35,6 @@ pub struct Summary {
     /// Whether any link to the room shows it to those who know its id.
     #[serde(default)]
     pub is_shared: bool,
-}
-
-/// Later ids sort later, and none can be guessed.
-pub fn new_id() -> String {
-    let mut bytes = [0; 16];
-    let crypto =
-        web_sys::window().and_then(|it| it.crypto().ok()).expect("every browser has it, even without TLS");
-    crypto.get_random_values_with_u8_array(&mut bytes).expect("these are few bytes");
-    format!("{:014}-{}", js_sys::Date::now() as u64, base::digits::hex(&bytes))
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -56,77 +51,71 @@ pub struct Figures {
     pub left_out: Vec<String>,
 }
 
-fn key(prefix: &str, id: &str) -> Result<Key, String> {
-    format!("{prefix}{id}").parse().map_err(|_| "its name is too long".to_owned())
+/// An id that cannot be guessed.
+pub fn new_id() -> DocumentId {
+    let mut bytes = [0; 10];
+    let crypto =
+        web_sys::window().and_then(|it| it.crypto().ok()).expect("every browser has it, even without TLS");
+    crypto.get_random_values_with_u8_array(&mut bytes).expect("these are few bytes");
+    DocumentId::from_bytes(bytes)
 }
 
-async fn ask(controller: &Controller, request: Request) -> Result<Reply, String> {
+pub(super) async fn ask(controller: &Controller, request: Request) -> Result<Reply, String> {
     let reply = controller.ask(request).await.ok_or("this page is not a member of the cluster")?;
     reply.map_err(|error| describe(&error))
-}
-
-async fn change(controller: &Controller, key: Key, operation: KeyOperation) -> Result<(), String> {
-    let change = KeyChange { key, condition: Condition::Any, operation };
-    ask(controller, Request::ChangeKey { change }).await.map(drop)
-}
-
-fn parsed<T: DeserializeOwned>(value: Option<&[u8]>) -> Option<T> {
-    serde_json::from_str(str::from_utf8(value?).ok()?).ok()
 }
 
 /// The answers that the page's link sees, the latest first. It `sees` a text or a table by its id.
 pub async fn list(
     controller: &Controller,
     sees: &dyn Fn(DocumentId) -> bool,
-) -> Result<Vec<Summary>, String> {
-    let query = KeyQuery {
-        prefix: SUMMARIES.to_owned(),
-        after: None,
-        limit: limits::KEYS_PAGE_MAX as u32,
-        values: true,
+) -> Result<Vec<Document>, String> {
+    let Reply::Documents(mut answers) = ask(controller, Request::ListSavedAnswers).await? else {
+        return Ok(Vec::new());
     };
-    let reply = ask(controller, Request::ListKeys { query, consistency: Consistency::Linearizable }).await?;
-    let Reply::Keys { keys, .. } = reply else { return Ok(Vec::new()) };
-    let all = keys.iter().rev().filter_map(|key| parsed::<Summary>(key.value.as_deref()));
-    if is_for_manager() {
-        return Ok(all.collect());
-    }
+    answers.retain(|answer| is_for_manager() || answer.is_answer_about(sees));
+    answers.sort_unstable_by_key(|answer| Reverse(answer.added_at));
+    Ok(answers)
+}
 
-    // An answer that does not name its texts may be about hidden ones.
-    let mut seen = Vec::new();
-    for summary in all {
-        let texts = figures(controller, &summary.id).await.unwrap_or_default().versions;
-        if !texts.is_empty() && texts.iter().all(|(text, _)| sees(*text)) {
-            seen.push(summary);
+pub async fn read(controller: &Controller, answer: &Document) -> Result<Saved, String> {
+    let mut json = Vec::new();
+    for &block in &answer.blocks {
+        if let Reply::Block(bytes) = ask(controller, Request::ReadBlock { block }).await? {
+            json.extend_from_slice(&bytes);
         }
     }
-    Ok(seen)
+    parsed(&json).ok_or_else(|| "its figures cannot be read".to_owned())
 }
 
-pub async fn figures(controller: &Controller, id: &str) -> Result<Figures, String> {
-    let request = Request::GetKey { key: key(FIGURES, id)?, consistency: Consistency::Linearizable };
-    let Reply::Key(view) = ask(controller, request).await? else {
-        return Err("its figures are missing".to_owned());
-    };
-    parsed(view.value.as_deref()).ok_or_else(|| "its figures cannot be read".to_owned())
+/// Reads through a string, so that the page needs no second JSON parser for bytes.
+pub(super) fn parsed<T: serde::de::DeserializeOwned>(json: &[u8]) -> Option<T> {
+    serde_json::from_str(str::from_utf8(json).ok()?).ok()
 }
 
-/// The figures go first, so that every answer in the list has them.
-pub async fn save(controller: &Controller, summary: &Summary, figures: &Figures) -> Result<(), String> {
-    let values = [(FIGURES, serde_json::to_string(figures)), (SUMMARIES, serde_json::to_string(summary))];
-    for (prefix, json) in values {
-        let json = json.map_err(|error| error.to_string())?;
-        if json.len() > limits::VALUE_BYTES_MAX {
-            return Err("it is too large. Export it instead".to_owned());
-        }
-        change(controller, key(prefix, &summary.id)?, KeyOperation::Put { value: json.into(), ttl: None })
-            .await?;
+pub async fn save(controller: &Controller, id: DocumentId, saved: &Saved) -> Result<(), String> {
+    let json = serde_json::to_string(saved).map_err(|error| error.to_string())?;
+    let content = blob_of(json.as_bytes()).ok_or("the browser has no memory for it")?;
+
+    let mut texts: Vec<DocumentId> = saved.figures.versions.iter().map(|(text, _)| *text).collect();
+    if texts.len() > SAVED_ANSWER_TEXTS_MAX {
+        texts.clear();
     }
-    Ok(())
+    let options = UploadOptions {
+        id: Some(id),
+        // Every member's log has the name, so it must not be the title.
+        name: "saved answer".to_owned(),
+        retention: Retention::Keep,
+        origin: None,
+        details: Some(Box::new(Upload::new(Placement::SavedAnswer { texts }, Fields::new()))),
+    };
+
+    let client = controller.client().ok_or("this page is not a member of the cluster")?;
+    let uploaded = client.upload(Attachment::Blob(content), options, |_| {}).await;
+    uploaded.map(drop).map_err(|error| describe(&error))
 }
 
-/// The figures go first here too: what is left of an interrupted deletion must be in the list.
-pub async fn delete(controller: &Controller, id: &str) -> Result<(), String> {
-    let _may_be_gone = change(controller, key(FIGURES, id)?, KeyOperation::Delete).await;
-    change(controller, key(SUMMARIES, id)?, KeyOperation::Delete).await
+pub async fn delete(controller: &Controller, id: DocumentId) -> Result<(), String> {
+    let request = Request::DeleteTexts { ids: vec![id], rows: Vec::new(), keeps_results: false };
+    ask(controller, request).await.map(drop)
 }
