@@ -78,10 +78,12 @@ impl Place {
 
     /// Its part of a project's file, and each part that contains this one, as an archive or a mailbox does.
     ///
-    /// A part is a path. A `/` leads into an archive, a comma to a message or a row, and a line break to one of several namesakes.
+    /// A part is a path. It leads into an archive, to a message or a row, and after a line break to one of several namesakes.
     pub(crate) fn holders(&self) -> impl Iterator<Item = &str> {
         let part = if let Place::Project { part, .. } = self { part.as_str() } else { "" };
-        part.match_indices(['/', ',', '\n']).map(|(end, _)| &part[..end]).chain([part])
+        let steps =
+            ["/", ", message ", ", row ", "\n"].into_iter().flat_map(move |step| part.match_indices(step));
+        steps.map(|(end, _)| &part[..end]).chain([part])
     }
 }
 

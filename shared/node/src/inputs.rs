@@ -10,7 +10,7 @@ use super::{Node, permissions};
 use crate::program::Level;
 use crate::safety::Joining;
 use crate::state_machine::{Outcome, StateMachine};
-use crate::wire::peer::{Ask, Gossip, PeerMessage, Proposal, Verdict};
+use crate::wire::peer::{Ask, ForwardError, Gossip, PeerMessage, Proposal, Verdict};
 use crate::wire::session::{Frame, Peer, Presence, Profile, Welcome};
 use base::ids::{ClusterId, Kind, NodeId};
 use base::limits;
@@ -238,6 +238,13 @@ impl Node {
                 let outcome = Outcome::Rejected(rejection);
                 let verdict = Verdict::Applied { index: self.env.applied, outcome };
                 return self.env.forwarding.answer(requester, verdict);
+            }
+            Ask::Apply(command)
+                if permissions::is_early(&self.env, requester.node, command, || {
+                    self.consensus.raft.entries_after(self.env.applied)
+                }) =>
+            {
+                Err(ForwardError::Busy)
             }
             Ask::Apply(_) | Ask::ReadIndex => {
                 self.leader_requests.take(&mut self.env.acting(), &mut self.consensus, requester, ask)

@@ -3,18 +3,24 @@
 
 use super::context::Env;
 use crate::data::secrecy;
-use crate::state_machine::{Author, Command, Rejection, Uploaded};
+use crate::state_machine::{Author, Command, Rejection, Stamped, Uploaded};
 use crate::wire::invitation::Permission;
 use crate::wire::session::Eligibility;
-use base::ids::{DocumentId, JobId, NodeId};
+use base::ids::{DocumentId, Hash, JobId, NodeId};
 use catalogue::Step;
-use raft::Message;
+use raft::{Entry, Message, Payload};
+use std::collections::BTreeSet;
 
 /// Checks that `from` may propose this command.
 pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Rejection> {
     if manages(env, from) {
         return Ok(());
     }
+    if secrecy::has_private_block(&env.machine, from, command.blocks().iter().map(|block| block.hash)) {
+        let reason = "the room has this text already, but not for this link: ask a person who manages the room to add it";
+        return Err(Rejection::Invalid(reason.to_owned()));
+    }
+
     let state = env.machine.state();
     let is_own = |by: Option<&Author>| match by {
         Some(by) if by.id == from => Ok(()),
@@ -59,6 +65,27 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
         Command::CancelJob { id } | Command::ForgetJob { id } => job(id),
         _ => Err(Rejection::NotPermitted),
     }
+}
+
+/// Whether a contributor's command has to wait, because it shares a block with another member's entry that is still `unapplied`.
+///
+/// The contributor may have that entry already, and only the state says whether the block is private.
+pub(super) fn is_early(
+    env: &Env,
+    from: NodeId,
+    command: &Command,
+    unapplied: impl FnOnce() -> Vec<Entry>,
+) -> bool {
+    if manages(env, from) || command.blocks().is_empty() {
+        return false;
+    }
+
+    let hashes: BTreeSet<Hash> = command.blocks().iter().map(|block| block.hash).collect();
+    unapplied().iter().any(|entry| {
+        let Payload::Command(bytes) = &entry.payload else { return false };
+        let Ok(Stamped { by, command, .. }) = Stamped::decode(bytes) else { return false };
+        by != from && command.blocks().iter().any(|block| hashes.contains(&block.hash))
+    })
 }
 
 pub(super) fn manages(env: &Env, node: NodeId) -> bool {

@@ -66,9 +66,9 @@ impl Observation {
         }
     }
 
-    /// Whether its number of texts is an estimate, which the host can [correct](Observation::set_texts) by reading the room's tables.
-    pub fn needs_count(&self) -> bool {
-        self.is_serving && self.has_copied_rows
+    /// The applied index, if the number of texts is an estimate. The host can then [correct](Observation::set_texts) it from the tables.
+    pub fn estimated_at(&self) -> Option<u64> {
+        (self.is_serving && self.has_copied_rows).then_some(self.contents.applied)
     }
 
     pub fn set_texts(&mut self, texts: u64) {

@@ -5,6 +5,7 @@
 
 mod headers;
 mod inheritance;
+mod migrate;
 mod proof;
 mod succession;
 mod version;

@@ -146,12 +146,20 @@ impl RoomHost {
 
     /// Returns when the node has ended.
     async fn observe(self: &Arc<Self>, room: &RoomName, node: &NodeHandle) {
+        let mut counted_at = None;
+        let mut counted = None;
         while let Some(mut observation) = node.inspect(Observation::of).await {
             // The room's label keeps this number while the room sleeps.
-            if observation.needs_count()
-                && let Some((texts, _)) = self.size(room).await
-            {
-                observation.set_texts(texts);
+            if let Some(applied) = observation.estimated_at() {
+                if counted_at != Some(applied)
+                    && let Some((texts, _)) = self.size(room).await
+                {
+                    counted_at = Some(applied);
+                    counted = Some(texts);
+                }
+                if let Some(texts) = counted {
+                    observation.set_texts(texts);
+                }
             }
 
             self.handle(Input::Observed(room.clone(), observation.into()));

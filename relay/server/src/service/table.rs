@@ -7,7 +7,6 @@ use bytes::Bytes;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use node::state_machine::{JobResult, TablePart};
 use questions::word_list::{Selected, Selection};
-use std::collections::{BTreeMap, btree_map};
 use std::ops::ControlFlow;
 use stored::damaged;
 use words::{CountedWord, DecodeError, Entry, Merge, Stream, SummaryWord, TableReader, Top, WordRange};
@@ -78,20 +77,21 @@ impl<'a> StoredTable<'a> {
 
     /// Looks up the words that the summary has truncated or withheld.
     pub async fn whole_words(&self, words: &[SummaryWord]) -> ServiceResult<Vec<CountedWord>> {
-        let mut blocks = BTreeMap::new();
-        let mut whole = Vec::with_capacity(words.len());
-        for word in words {
-            whole.push(if word.is_whole() {
-                CountedWord { word: word.prefix.clone(), count: word.count }
-            } else {
-                self.word_at(word.table_offset, &mut blocks).await?
-            });
+        let mut whole: Vec<CountedWord> =
+            words.iter().map(|word| CountedWord { word: word.prefix.clone(), count: word.count }).collect();
+
+        // In the table's order, each block is read once.
+        let mut truncated: Vec<usize> = (0..words.len()).filter(|at| !words[*at].is_whole()).collect();
+        truncated.sort_unstable_by_key(|at| words[*at].table_offset);
+        let mut latest = None;
+        for at in truncated {
+            whole[at] = self.word_at(words[at].table_offset, &mut latest).await?;
         }
         Ok(whole)
     }
 
-    /// Reads the entry at an offset. `blocks` keeps the blocks that were read, since the next entry is often in one of them.
-    async fn word_at(&self, offset: u64, blocks: &mut BTreeMap<Hash, Bytes>) -> ServiceResult<CountedWord> {
+    /// Reads the entry at an offset. `latest` keeps the block that was read last.
+    async fn word_at(&self, offset: u64, latest: &mut Option<(Hash, Bytes)>) -> ServiceResult<CountedWord> {
         /// The reader copies what it is given, and most entries are short.
         const PIECE_BYTES: usize = 4096;
 
@@ -104,9 +104,9 @@ impl<'a> StoredTable<'a> {
                 continue;
             }
 
-            let bytes = match blocks.entry(block.hash) {
-                btree_map::Entry::Occupied(known) => known.into_mut(),
-                btree_map::Entry::Vacant(unknown) => unknown.insert(self.node.read_block(block).await?),
+            let (_, bytes) = match latest.take() {
+                Some(known) if known.0 == block.hash => latest.insert(known),
+                _ => latest.insert((block.hash, self.node.read_block(block).await?)),
             };
             let skipped = offset.saturating_sub(start) as usize;
             for piece in bytes.get(skipped..).unwrap_or_default().chunks(PIECE_BYTES) {

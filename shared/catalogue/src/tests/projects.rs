@@ -176,7 +176,7 @@ fn namesakes_in_an_archive_keep_their_fields_when_one_of_them_goes() {
 fn the_texts_of_a_member_are_known_by_their_places_and_not_by_their_names() {
     let mut room = Room::new();
     let reading = Reading { path: "all.zip".to_owned(), content: Hash::of(b""), options: Hash::of(b"") };
-    for part in ["/a.txt", "/a.txt.old", "/b.zip/c.txt", "/d.mbox, message 1"] {
+    for part in ["/a.txt", "/a.txt.old", "/a.txt, copy", "/b.zip/c.txt", "/d.mbox, message 1"] {
         let placement = Placement::Project { reading: reading.clone(), part: part.to_owned() };
         room.upload("renamed", part, placement, Fields::new());
     }

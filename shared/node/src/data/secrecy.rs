@@ -36,6 +36,56 @@ pub(crate) fn are_shared(machine: &StateMachine, texts: &[DocumentId]) -> bool {
     texts.iter().all(|id| machine.text_or_table(*id).is_some_and(|text| is_shared(machine, text)))
 }
 
+/// Whether one of these blocks belongs only to texts, saved answers or results that a member may not read.
+///
+/// The member knows the hashes from its log. A text of its own with these hashes would be shared, and so would their blocks.
+pub(crate) fn has_private_block(
+    machine: &StateMachine,
+    node: NodeId,
+    hashes: impl Iterator<Item = Hash>,
+) -> bool {
+    let hashes: BTreeSet<Hash> = hashes.collect();
+    if hashes.is_empty() {
+        return false;
+    }
+
+    let state = machine.state();
+    let candidates = machine.indexes().temporary_texts().chain(machine.catalogue().all_hand_ins());
+    let texts =
+        candidates.filter(|id| !may_read(machine, node, *id)).filter_map(|id| machine.stored_text(id));
+    let answers = machine.saved_answers().filter(|answer| !is_shared_answer(machine, answer));
+    let mut private: BTreeSet<Hash> = texts
+        .chain(answers)
+        .flat_map(|it| blocks_of(machine, it))
+        .map(|block| block.hash)
+        .filter(|hash| hashes.contains(hash))
+        .collect();
+
+    let is_private_result = |hash: &&Hash| {
+        machine.indexes().results_with(**hash).any(|job| !may_see_job(machine, node, &state.jobs[&job]))
+    };
+    private.extend(hashes.iter().filter(is_private_result));
+    if private.is_empty() {
+        return false;
+    }
+
+    // A manager may have counted a file, and also stored it.
+    for text in state.documents.values().filter(|text| may_read(machine, node, text.id)) {
+        for block in blocks_of(machine, text) {
+            private.remove(&block.hash);
+        }
+    }
+    !private.is_empty()
+}
+
+fn is_shared_answer(machine: &StateMachine, answer: &Document) -> bool {
+    answer.is_answer_about(&|text| are_shared(machine, &[text]))
+}
+
+fn may_see_job(machine: &StateMachine, node: NodeId, job: &Job) -> bool {
+    is_by(job.by.as_ref(), node) || are_shared(machine, &job.documents)
+}
+
 fn is_by(author: Option<&Author>, node: NodeId) -> bool {
     author.is_some_and(|author| author.id == node)
 }
@@ -70,7 +120,7 @@ impl Secrecy {
             return true;
         }
 
-        let may_see = |job: &Job| is_by(job.by.as_ref(), node) || are_shared(context.machine, &job.documents);
+        let may_see = |job: &Job| may_see_job(context.machine, node, job);
         let BlockName::Content(hash) = name else {
             let job_of = |manifest| match manifest {
                 Manifest::Partials(job) => context.state.jobs.get(&job),
@@ -98,10 +148,7 @@ impl Secrecy {
             for text in context.state.documents.values().filter(|text| is_shared(context.machine, text)) {
                 self.shared.extend(blocks_of(context.machine, text).iter().map(|block| block.hash));
             }
-
-            let is_shared = |text| are_shared(context.machine, &[text]);
-            for answer in context.machine.saved_answers().filter(|answer| answer.is_answer_about(&is_shared))
-            {
+            for answer in context.machine.saved_answers().filter(|it| is_shared_answer(context.machine, it)) {
                 self.shared.extend(answer.blocks.iter().map(|block| block.hash));
             }
         }

@@ -259,6 +259,17 @@ impl Command {
         }
     }
 
+    /// The blocks that it makes part of the state.
+    pub(crate) fn blocks(&self) -> &[BlockRef] {
+        match self {
+            Command::For { command, .. } => command.blocks(),
+            Command::AddDocument { blocks, .. } | Command::AddText { blocks, .. } => blocks,
+            Command::FinishJob { result, .. } => &result.table,
+            Command::Commit { uploaded: Some(uploaded), .. } => uploaded.blocks(),
+            _ => &[],
+        }
+    }
+
     pub(crate) fn deletes_text(&self) -> bool {
         match self {
             Command::For { command, .. } => command.deletes_text(),

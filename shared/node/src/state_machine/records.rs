@@ -101,6 +101,10 @@ impl Indexes {
         self.texts.range(all).map(|(_, id)| *id)
     }
 
+    pub fn temporary_texts(&self) -> impl Iterator<Item = DocumentId> {
+        self.temporary.iter().map(|(_, id)| *id)
+    }
+
     /// The texts that have expired by then.
     pub fn expired(&self, at: Time) -> impl Iterator<Item = DocumentId> {
         self.temporary.iter().take_while(move |(end, _)| *end <= at).map(|(_, id)| *id)

@@ -27,6 +27,16 @@ pub enum Uploaded {
 }
 
 impl Uploaded {
+    pub(crate) fn blocks(&self) -> &[BlockRef] {
+        match self {
+            Uploaded::New(new)
+            | Uploaded::Table(new, _)
+            | Uploaded::WordList { text: new, .. }
+            | Uploaded::SavedAnswer { figures: new, .. } => &new.blocks,
+            Uploaded::Repeated { .. } => &[],
+        }
+    }
+
     /// The text that it adds.
     pub(crate) fn new_text(&self) -> Option<DocumentId> {
         match self {

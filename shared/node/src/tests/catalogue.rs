@@ -7,7 +7,7 @@ use crate::RequestId;
 use crate::api::{ErrorCode, Reply, Request, RequestError};
 use crate::state_machine::migrate::levels::LOCALITY;
 use crate::state_machine::{
-    Call, Command, Document, Retention, Sequence, SessionId, StateMachine, TextFields,
+    Call, Command, Document, KeyChange, Retention, Sequence, SessionId, StateMachine, TextFields,
 };
 use crate::testing::Cluster;
 use crate::wire::invitation::Permission;

@@ -3,12 +3,15 @@
 use super::catalogue::{MINUTE, edit, save_answer, store};
 use super::stories::{put_chunk, result, submit, with_servers};
 use crate::api::{ErrorCode, Reply, Request};
-use crate::state_machine::{BlockRef, Document, Job, JobKind, JobOptions, Retention};
+use crate::permissions;
+use crate::state_machine::{BlockRef, Command, Document, Job, JobKind, JobOptions, Retention, Stamped};
 use crate::testing::Cluster;
 use crate::wire::invitation::Permission;
 use crate::wire::session::Eligibility;
-use base::ids::{Hash, Kind, NodeId};
+use base::ids::{DocumentId, Hash, Kind, NodeId};
+use base::time::Time;
 use catalogue::{Edit, Placement, Pupil, RoundKey, RoundState, Upload};
+use raft::{Entry, Index, Payload, Term};
 use words::sample::{Sample, SampleOptions};
 use words::{Chunker, Mode};
 
@@ -119,6 +122,46 @@ fn a_contributor_reads_a_saved_answer_only_with_all_its_texts_and_saves_none() {
     assert_eq!(blocks.map(|block| can_fetch(&mut cluster, guest, block)), [true, true, false]);
 
     assert!(save_answer(&mut cluster, guest, "forged", &[novel]).is_err());
+}
+
+#[test]
+fn a_contributor_cannot_make_private_blocks_a_text_of_its_own() {
+    let (mut cluster, server, guest) = classroom(1208);
+    let alone = || Upload::new(Placement::ALONE, Default::default());
+    let essay = hand_in(&mut cluster, server, "zqessay");
+    let job = submit(&mut cluster, server, &[essay.id], Mode::Unicode);
+    let private = [
+        essay.blocks[0],
+        result(&mut cluster, server, job).table[0],
+        temporary(&mut cluster, server, "zqdiary").blocks[0],
+        save_answer(&mut cluster, server, "zqanswer", &[essay.id]).unwrap().blocks[0],
+    ];
+
+    let adding = |block| Command::AddDocument {
+        id: DocumentId::from_bytes([9; 10]),
+        name: "mine".into(),
+        blocks: vec![block],
+        retention: Retention::Keep,
+    };
+    for block in private {
+        assert!(permissions::check(&cluster.node(server).env, guest, &adding(block)).is_err());
+    }
+
+    // An entry that is not applied yet may be a private text too.
+    let stamped = Stamped { at: Time::ZERO, by: server, command: adding(private[0]) };
+    let entry =
+        Entry { index: Index::ZERO, term: Term::ZERO, payload: Payload::Command(stamped.encode().into()) };
+    let is_early = |block| {
+        permissions::is_early(&cluster.node(server).env, guest, &adding(block), || vec![entry.clone()])
+    };
+    assert_eq!([is_early(private[0]), is_early(private[1])], [true, false]);
+
+    // Even a contributor who has the file is refused, until a manager has stored it for all.
+    let diary = "zqdiary ".repeat(100);
+    let refusal = store(&mut cluster, guest, "mine", diary.as_bytes(), alone()).unwrap_err();
+    assert!(refusal.message.contains("ask a person who manages the room"), "{refusal:?}");
+    store(&mut cluster, server, "diary", diary.as_bytes(), alone()).unwrap();
+    store(&mut cluster, guest, "mine", diary.as_bytes(), alone()).unwrap();
 }
 
 #[test]

@@ -2,9 +2,9 @@
 //!
 //! A typed or cleared value holds until the file changes the cell that it overrides.
 
-use super::Tally;
 use super::proof::Proof;
 use super::version::{Marks, Version};
+use super::{Tally, migrate};
 use crate::columns::is_same_name;
 use crate::{Original, Retired, Row, Table, Values};
 use std::collections::{BTreeMap, BTreeSet};
@@ -109,6 +109,10 @@ fn shared_values(table: &Table, rows: &[Row]) -> Values {
     shared
 }
 
+fn original(table: &Table, row: Row, field: &str) -> Original {
+    migrate::original(table.columns(row).original(row.position as usize, field), field)
+}
+
 struct Heir<'a> {
     table: &'a mut Table,
     old: &'a Table,
@@ -128,11 +132,11 @@ impl Heir<'_> {
                 continue;
             }
 
-            let before = self.old.columns(old_row).original(old_row.position as usize, name);
-            let now = self.new.columns(new_row).original(new_row.position as usize, name);
+            let before = original(self.old, old_row, name);
+            let now = original(self.new, new_row, name);
             // A column that the file has lost may come back unchanged.
-            let has_column =
-                now != Original::Empty || self.headers.iter().any(|header| is_same_name(header, name));
+            let has_column = !matches!(now, Original::Empty | Original::SetAside)
+                || self.headers.iter().any(|header| is_same_name(header, name));
             let is_changed = has_column && before != now && ![before, now].contains(&Original::Unknown);
             if is_changed || self.is_given_anew(name) {
                 *self.tally.overwritten.entry(name.clone()).or_default() += 1;
@@ -163,7 +167,7 @@ impl Heir<'_> {
             }
             if settled.has(row) {
                 self.table.set_typed(row, &name, "");
-            } else if self.new.columns(row).original(row.position as usize, &name) != Original::SetAside {
+            } else if original(self.new, row, &name) != Original::SetAside {
                 self.table.set_typed(row, &name, "");
                 self.set_aside(row, &format!("{name} (uncertain)"), &value);
             }
@@ -179,7 +183,7 @@ impl Heir<'_> {
     /// Counts the values of an old row that has no partner, apart from those that were `passed` on in any case.
     fn report(&mut self, row: Row, passed: &Values) {
         for (name, value) in self.old.typed_fields(row) {
-            let is_lost = match self.old.columns(row).original(row.position as usize, &name) {
+            let is_lost = match original(self.old, row, &name) {
                 Original::Digest(_) => true,
                 Original::Empty | Original::Unknown => !value.is_empty(),
                 // It was counted when it was set aside.

@@ -117,6 +117,7 @@ impl FakeCluster {
                 Ok(Reply::Done)
             }
             Request::GetTextsVersion => Ok(Reply::TextsVersion(self.rng.below(u64::MAX))),
+            Request::ListSavedAnswers => Ok(Reply::Documents(Vec::new())),
             Request::ListTexts => {
                 let documents = self.documents.values().cloned().collect();
                 Ok(Reply::Texts {

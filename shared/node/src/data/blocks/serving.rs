@@ -4,9 +4,10 @@ use super::operations::Purpose;
 use super::{BlockResult, Blocks, User};
 use crate::context::Context;
 use crate::contract::{Allowance, BlockName, BlockOutcome, Ticket};
+use crate::data::secrecy;
 use crate::wire::peer::{BlockMessage, BlockRefusal, PeerMessage};
 use crate::wire::session::Class;
-use base::ids::NodeId;
+use base::ids::{Hash, NodeId};
 use base::limits;
 use bytes::Bytes;
 
@@ -14,6 +15,17 @@ impl Blocks {
     /// Handles `Put`, `Replace`, `Copy`, `Offer`, `Evict`, `Get` and responses to this node's `Get`s. The data plane routes all other messages.
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: BlockMessage, bulk: Bytes) {
         match message {
+            // A claim would keep a private block beyond its text, and nothing would then say that it was private.
+            BlockMessage::Put { ticket, hash, .. }
+            | BlockMessage::Replace { ticket, hash, .. }
+            | BlockMessage::Copy { ticket, hash, .. }
+            | BlockMessage::Offer { ticket, hash, .. }
+                if !secrecy::is_entrusted(context, from)
+                    && secrecy::has_private_block(context.machine, from, std::iter::once(hash))
+                    && Hash::of(&bulk) != hash =>
+            {
+                refuse(context, from, ticket, BlockRefusal::NoSource);
+            }
             BlockMessage::Put { ticket, hash, manifest }
             | BlockMessage::Replace { ticket, hash, manifest } => {
                 let name = BlockName::Content(hash);

@@ -7,32 +7,67 @@ use base::ids::{DocumentId, Hash};
 use base::limits;
 use node::api::{Consistency, KeyQuery, KeyView, Reply, Request};
 use node::state_machine::{Condition, Key, KeyChange, KeyOperation};
+use serde::de::DeserializeOwned;
+use std::collections::BTreeSet;
 
 /// Moves them in the order in which they were saved. It can be interrupted, and several tabs can run it at once.
+///
+/// An answer that cannot be moved keeps its keys, and holds up no other.
 pub async fn move_answers(controller: &Controller) -> Result<(), String> {
-    for KeyView { key, value, .. } in keys_with(controller, SAVED_SUMMARIES).await? {
-        let Some(summary) = value.as_deref().and_then(parsed) else { continue };
-        let figures_key = key.as_str().replacen(SAVED_SUMMARIES, SAVED_FIGURES, 1);
-        let stored =
-            keys_with(controller, &figures_key).await?.into_iter().find(|it| it.key.as_str() == figures_key);
+    let summaries = keys_with(controller, SAVED_SUMMARIES, Values::Without).await?;
+    let mut ids = BTreeSet::new();
+    for view in summaries.iter().chain(&keys_with(controller, SAVED_FIGURES, Values::Without).await?) {
+        let key = view.key.as_str();
+        ids.extend(key.strip_prefix(SAVED_SUMMARIES).or(key.strip_prefix(SAVED_FIGURES)).map(str::to_owned));
+    }
 
-        // An interrupted deletion has left a summary without figures.
-        if let Some(stored) = stored {
-            let Some(figures) = stored.value.as_deref().and_then(parsed) else { continue };
-            save_once(controller, id_of(&key), &Saved { summary, figures }).await?;
-            delete(controller, stored.key).await;
-        }
-        delete(controller, key).await;
+    let mut outcome = Ok(());
+    for id in ids {
+        outcome = outcome.and(move_answer(controller, &id).await);
+    }
+    outcome
+}
+
+async fn move_answer(controller: &Controller, id: &str) -> Result<(), String> {
+    let mut halves = Vec::new();
+    for prefix in [SAVED_FIGURES, SAVED_SUMMARIES] {
+        let key = [prefix, id].concat();
+        halves.extend(
+            keys_with(controller, &key, Values::With).await?.into_iter().find(|it| it.key.as_str() == key),
+        );
+    }
+
+    // A single key is what an interrupted saving or deletion has left.
+    if let [figures, summary] = &halves[..] {
+        let (Some(figures), Some(summary)) = (value_of(figures), value_of(summary)) else {
+            return Err(format!(
+                "the key {SAVED_FIGURES}{id} or its summary cannot be read. Delete them under Keys"
+            ));
+        };
+        store::save(controller, document_of(id), &Saved { summary, figures }).await?;
+    }
+    for half in halves {
+        delete(controller, half.key).await;
     }
     Ok(())
 }
 
-async fn keys_with(controller: &Controller, prefix: &str) -> Result<Vec<KeyView>, String> {
+fn value_of<T: DeserializeOwned>(key: &KeyView) -> Option<T> {
+    parsed(key.value.as_deref()?)
+}
+
+#[derive(PartialEq)]
+enum Values {
+    With,
+    Without,
+}
+
+async fn keys_with(controller: &Controller, prefix: &str, values: Values) -> Result<Vec<KeyView>, String> {
     let query = KeyQuery {
         prefix: prefix.to_owned(),
         after: None,
         limit: limits::KEYS_PAGE_MAX as u32,
-        values: true,
+        values: values == Values::With,
     };
     match ask(controller, Request::ListKeys { query, consistency: Consistency::Linearizable }).await? {
         Reply::Keys { keys, .. } => Ok(keys),
@@ -41,15 +76,9 @@ async fn keys_with(controller: &Controller, prefix: &str) -> Result<Vec<KeyView>
 }
 
 /// Every attempt gives an answer the same id, so it is never saved twice.
-fn id_of(key: &Key) -> DocumentId {
-    let digest = Hash::of(key.as_str().as_bytes());
+fn document_of(id: &str) -> DocumentId {
+    let digest = Hash::of(id.as_bytes());
     DocumentId::from_bytes(std::array::from_fn(|at| digest.as_bytes()[at]))
-}
-
-async fn save_once(controller: &Controller, id: DocumentId, saved: &Saved) -> Result<(), String> {
-    let outcome = store::save(controller, id, saved).await;
-    let is_saved = store::list(controller, &|_| true).await?.iter().any(|answer| answer.id == id);
-    if is_saved { Ok(()) } else { outcome }
 }
 
 /// If it fails, another tab has deleted the key, or the next visit will.

@@ -111,8 +111,11 @@ pub async fn save(controller: &Controller, id: DocumentId, saved: &Saved) -> Res
     };
 
     let client = controller.client().ok_or("this page is not a member of the cluster")?;
-    let uploaded = client.upload(Attachment::Blob(content), options, |_| {}).await;
-    uploaded.map(drop).map_err(|error| describe(&error))
+    let Err(error) = client.upload(Attachment::Blob(content), options, |_| {}).await else { return Ok(()) };
+
+    // An earlier attempt may have saved it, or this one before its reply was lost.
+    let is_saved = list(controller, &|_| true).await?.iter().any(|answer| answer.id == id);
+    if is_saved { Ok(()) } else { Err(describe(&error)) }
 }
 
 pub async fn delete(controller: &Controller, id: DocumentId) -> Result<(), String> {
