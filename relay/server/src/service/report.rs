@@ -8,7 +8,9 @@ use futures_util::future::{FutureExt as _, try_join_all};
 use node::state_machine::{Document, Job, JobResult, WorkerShare};
 use questions::row_groups::Slot;
 use rows::Texts;
-use words::{Chunker, CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, SummaryWord};
+use words::{
+    Chunker, CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, Summary, SummaryWord,
+};
 
 /// The report of a job and its result, with the `top` most frequent words. Words that the summary shows only in part
 /// are looked up in the table, and so is a `top` that is longer than the summary's.
@@ -22,14 +24,14 @@ pub async fn report(
     let table = StoredTable::new(node, result);
     let ids = job.documents.iter().map(ToString::to_string).collect();
     let documents = documents(node, job).await?;
-    let top = top_words(&table, result, top as usize).await?;
+    let Words { top, max, min } = words(&table, summary, top as usize).await?;
     let origins =
         documents.iter().map(|document| document.as_ref()?.origin.as_ref().filter(|_| job.reports_lengths()));
     let report = CountReport {
         job: Some(job.id),
         verify: job.options.verified(),
-        max: extreme(&table, &summary.max).await?,
-        min: extreme(&table, &summary.min).await?,
+        max: max.as_ref().map(ReportWord::from),
+        min: min.as_ref().map(ReportWord::from),
         seconds: *micros as f64 / 1e6,
         workers: workers.iter().map(worker).collect(),
         total_by_space: origins.clone().map(|origin| origin?.words_by_space).sum(),
@@ -90,20 +92,25 @@ fn per_document(job: &Job, documents: &[Option<Document>], result: &JobResult) -
     documents.map(|((id, name), totals)| ReportDocument::new(id.to_string(), name, *totals)).collect()
 }
 
-async fn top_words(
-    table: &StoredTable<'_>,
-    result: &JobResult,
-    top: usize,
-) -> ServiceResult<Vec<CountedWord>> {
-    let summary = &result.summary;
-    if summary.top.len() < top && (summary.top.len() as u64) < summary.totals.unique {
-        return table.top(top).await;
-    }
-    table.whole_words(&summary.top[..top.min(summary.top.len())]).await
+/// The words that a report names.
+struct Words {
+    top: Vec<CountedWord>,
+    max: Option<CountedWord>,
+    min: Option<CountedWord>,
 }
 
-async fn extreme(table: &StoredTable<'_>, word: &Option<SummaryWord>) -> ServiceResult<Option<ReportWord>> {
-    Ok(table.whole_words(word.as_slice()).await?.first().map(ReportWord::from))
+async fn words(table: &StoredTable<'_>, summary: &Summary, top: usize) -> ServiceResult<Words> {
+    let mut shown: Vec<&SummaryWord> = summary.max.iter().chain(&summary.min).collect();
+    let has_top = summary.top.len() >= top || summary.top.len() as u64 >= summary.totals.unique;
+    if has_top {
+        shown.extend(summary.top.iter().take(top));
+    }
+
+    let mut whole = table.whole_words(&shown).await?.into_iter();
+    let max = summary.max.as_ref().and_then(|_| whole.next());
+    let min = summary.min.as_ref().and_then(|_| whole.next());
+    let top = if has_top { whole.collect() } else { table.top(top).await? };
+    Ok(Words { top, max, min })
 }
 
 fn worker(share: &WorkerShare) -> ReportWorker {

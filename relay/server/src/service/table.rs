@@ -2,11 +2,11 @@
 
 use super::{Blocking, ServiceResult};
 use crate::driver::{NodeHandle, cores};
-use base::ids::Hash;
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use node::state_machine::{JobResult, TablePart};
 use questions::word_list::{Selected, Selection};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use stored::damaged;
 use words::{CountedWord, DecodeError, Entry, Merge, Stream, SummaryWord, TableReader, Top, WordRange};
@@ -76,47 +76,38 @@ impl<'a> StoredTable<'a> {
     }
 
     /// Looks up the words that the summary has truncated or withheld.
-    pub async fn whole_words(&self, words: &[SummaryWord]) -> ServiceResult<Vec<CountedWord>> {
-        let mut whole: Vec<CountedWord> =
-            words.iter().map(|word| CountedWord { word: word.prefix.clone(), count: word.count }).collect();
+    pub async fn whole_words(&self, words: &[&SummaryWord]) -> ServiceResult<Vec<CountedWord>> {
+        let offsets = words.iter().filter(|word| !word.is_whole()).map(|word| word.table_offset);
+        let found = self.words_at(offsets.collect()).await?;
 
-        // In the table's order, each block is read once.
-        let mut truncated: Vec<usize> = (0..words.len()).filter(|at| !words[*at].is_whole()).collect();
-        truncated.sort_unstable_by_key(|at| words[*at].table_offset);
-        let mut latest = None;
-        for at in truncated {
-            whole[at] = self.word_at(words[at].table_offset, &mut latest).await?;
-        }
-        Ok(whole)
+        let whole = |word: &&SummaryWord| {
+            let bytes = if word.is_whole() { &word.prefix } else { &found[&word.table_offset] };
+            CountedWord { word: bytes.clone(), count: word.count }
+        };
+        Ok(words.iter().map(whole).collect())
     }
 
-    /// Reads the entry at an offset. `latest` keeps the block that was read last.
-    async fn word_at(&self, offset: u64, latest: &mut Option<(Hash, Bytes)>) -> ServiceResult<CountedWord> {
-        /// The reader copies what it is given, and most entries are short.
-        const PIECE_BYTES: usize = 4096;
-
-        let mut reader = TableReader::resume_at(offset);
-        let mut end = 0;
-        for &block in &self.result.table {
-            let start = end;
-            end += u64::from(block.bytes);
-            if end <= offset {
-                continue;
-            }
-
-            let (_, bytes) = match latest.take() {
-                Some(known) if known.0 == block.hash => latest.insert(known),
-                _ => latest.insert((block.hash, self.node.read_block(block).await?)),
-            };
-            let skipped = offset.saturating_sub(start) as usize;
-            for piece in bytes.get(skipped..).unwrap_or_default().chunks(PIECE_BYTES) {
-                reader.push(piece);
-                if let Some(entry) = reader.next_entry().map_err(damaged)? {
-                    return Ok(CountedWord { word: entry.word.to_vec(), count: entry.count });
+    /// The words of the entries at these offsets. An entry shares bytes with the one before, so its range is read from the start.
+    async fn words_at(&self, mut offsets: BTreeSet<u64>) -> ServiceResult<BTreeMap<u64, Vec<u8>>> {
+        let mut found = BTreeMap::new();
+        while let Some(&first) = offsets.first() {
+            let end =
+                self.result.parts().map(|part| part.offset).find(|start| *start > first).unwrap_or(u64::MAX);
+            self.for_each_from(b"", first, |entry| {
+                if offsets.first() == Some(&entry.offset) {
+                    offsets.pop_first();
+                    found.insert(entry.offset, entry.word.to_vec());
                 }
+                let has_more = offsets.first().is_some_and(|next| (entry.offset..end).contains(next));
+                if has_more { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            })
+            .await?;
+
+            if offsets.contains(&first) {
+                return Err(damaged(DecodeError::Truncated("table")));
             }
         }
-        Err(damaged(DecodeError::Truncated("table")))
+        Ok(found)
     }
 }
 

@@ -435,7 +435,11 @@ async fn a_contributors_node_neither_receives_nor_stores_private_texts() {
     let essay = room.hand_in(1, "Ana", "Home", &text_with("zzessay")).await;
     room.save_answer(&essay, &json!({"title": "zzsaved"}), &json!({"tables": [["zzessay"]]})).await;
     assert!(
-        manager.post("ngrams?name=exam", &text_with("zzcounted")).await.to_string().contains("a zzcounted")
+        manager
+            .post("count?name=exam&sequence=2", &text_with("zzcounted"))
+            .await
+            .to_string()
+            .contains("a zzcounted")
     );
     manager.post("count?name=exam", &text_with("zzcounted")).await;
     let table = format!("id,other,text\nzzrowname,zztemporarycell,{}\n", text_with("zztemporaryrow"));
