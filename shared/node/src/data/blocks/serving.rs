@@ -14,18 +14,11 @@ use bytes::Bytes;
 impl Blocks {
     /// Handles `Put`, `Replace`, `Copy`, `Offer`, `Evict`, `Get` and responses to this node's `Get`s. The data plane routes all other messages.
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: BlockMessage, bulk: Bytes) {
+        if let Some(ticket) = private_claim(context, from, &message, &bulk) {
+            return refuse(context, from, ticket, BlockRefusal::NoSource);
+        }
+
         match message {
-            // A claim would keep a private block beyond its text, and nothing would then say that it was private.
-            BlockMessage::Put { ticket, hash, .. }
-            | BlockMessage::Replace { ticket, hash, .. }
-            | BlockMessage::Copy { ticket, hash, .. }
-            | BlockMessage::Offer { ticket, hash, .. }
-                if !secrecy::is_entrusted(context, from)
-                    && secrecy::has_private_block(context.machine, from, std::iter::once(hash))
-                    && Hash::of(&bulk) != hash =>
-            {
-                refuse(context, from, ticket, BlockRefusal::NoSource);
-            }
             BlockMessage::Put { ticket, hash, manifest }
             | BlockMessage::Replace { ticket, hash, manifest } => {
                 let name = BlockName::Content(hash);
@@ -118,6 +111,22 @@ impl Blocks {
         self.served_bytes + more_bytes > limits::SERVED_BYTES_MAX
             || self.operations.len() >= limits::STORE_OPERATIONS_MAX
     }
+}
+
+/// The ticket of a message by which a contributor asks to keep a private block, without having its bytes.
+///
+/// That claim would keep the block beyond its text, and nothing would then say that it was private.
+fn private_claim(context: &Context<'_>, from: NodeId, message: &BlockMessage, bulk: &[u8]) -> Option<Ticket> {
+    let (BlockMessage::Put { ticket, hash, .. }
+    | BlockMessage::Replace { ticket, hash, .. }
+    | BlockMessage::Copy { ticket, hash, .. }
+    | BlockMessage::Offer { ticket, hash, .. }) = *message
+    else {
+        return None;
+    };
+    let is_private = !secrecy::is_entrusted(context, from)
+        && secrecy::has_private_block(context.machine, from, std::iter::once(hash));
+    (is_private && Hash::of(bulk) != hash).then_some(ticket)
 }
 
 pub(super) fn send(context: &mut Context<'_>, to: NodeId, message: BlockMessage) {
