@@ -16,7 +16,8 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
     if manages(env, from) {
         return Ok(());
     }
-    if secrecy::has_private_block(&env.machine, from, command.blocks().iter().map(|block| block.hash)) {
+    let hashes = command.blocks().iter().map(|block| block.hash);
+    if secrecy::has_private_block(&env.machine, env.clock.stamp(env.now), from, hashes) {
         let reason = "the room has this text already, but not for this link: ask a person who manages the room to add it";
         return Err(Rejection::Invalid(reason.to_owned()));
     }

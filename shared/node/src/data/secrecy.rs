@@ -9,6 +9,7 @@ use crate::contract::BlockName;
 use crate::state_machine::{Author, BlockRef, Document, Job, JobState, StateMachine};
 use crate::wire::peer::Manifest;
 use base::ids::{DocumentId, Hash, NodeId};
+use base::time::Time;
 use catalogue::Place;
 use raft::Index;
 use std::collections::BTreeSet;
@@ -39,8 +40,10 @@ pub(crate) fn are_shared(machine: &StateMachine, texts: &[DocumentId]) -> bool {
 /// Whether one of these blocks belongs only to texts, saved answers or results that a member may not read.
 ///
 /// The member knows the hashes from its log. A text of its own with these hashes would be shared, and so would their blocks.
+/// A block stays private while it is being erased, which `now`, the cluster's time, decides.
 pub(crate) fn has_private_block(
     machine: &StateMachine,
+    now: Time,
     node: NodeId,
     hashes: impl Iterator<Item = Hash>,
 ) -> bool {
@@ -65,6 +68,7 @@ pub(crate) fn has_private_block(
         machine.indexes().results_with(**hash).any(|job| !may_see_job(machine, node, &state.jobs[&job]))
     };
     private.extend(hashes.iter().filter(is_private_result));
+    private.extend(machine.lingering_blocks(now, node).filter(|hash| hashes.contains(hash)));
     if private.is_empty() {
         return false;
     }

@@ -11,6 +11,7 @@ mod fields;
 mod jobs;
 mod key;
 mod keys;
+mod lingering;
 pub mod migrate;
 mod policies;
 mod programs;

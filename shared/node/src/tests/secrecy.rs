@@ -130,12 +130,10 @@ fn a_contributor_cannot_make_private_blocks_a_text_of_its_own() {
     let alone = || Upload::new(Placement::ALONE, Default::default());
     let essay = hand_in(&mut cluster, server, "zqessay");
     let job = submit(&mut cluster, server, &[essay.id], Mode::Unicode);
-    let private = [
-        essay.blocks[0],
-        result(&mut cluster, server, job).table[0],
-        temporary(&mut cluster, server, "zqdiary").blocks[0],
-        save_answer(&mut cluster, server, "zqanswer", &[essay.id]).unwrap().blocks[0],
-    ];
+    let table = result(&mut cluster, server, job).table[0];
+    let exam = temporary(&mut cluster, server, "zqexam");
+    let answer = save_answer(&mut cluster, server, "zqanswer", &[essay.id]).unwrap();
+    let private = [essay.blocks[0], table, exam.blocks[0], answer.blocks[0]];
 
     let adding = |block| Command::AddDocument {
         id: DocumentId::from_bytes([9; 10]),
@@ -143,9 +141,10 @@ fn a_contributor_cannot_make_private_blocks_a_text_of_its_own() {
         blocks: vec![block],
         retention: Retention::Keep,
     };
-    for block in private {
-        assert!(permissions::check(&cluster.node(server).env, guest, &adding(block)).is_err());
-    }
+    let are_refused = |cluster: &Cluster| {
+        private.map(|block| permissions::check(&cluster.node(server).env, guest, &adding(block)).is_err())
+    };
+    assert_eq!(are_refused(&cluster), [true; 4]);
 
     // An entry that is not applied yet may be a private text too.
     let stamped = Stamped { at: Time::ZERO, by: server, command: adding(private[0]) };
@@ -156,7 +155,16 @@ fn a_contributor_cannot_make_private_blocks_a_text_of_its_own() {
     };
     assert_eq!([is_early(private[0]), is_early(private[1])], [true, false]);
 
+    // Deleted blocks stay private until they are erased.
+    let ids = vec![essay.id, exam.id, answer.id];
+    cluster.ask(server, Request::DeleteTexts { ids, rows: Vec::new(), keeps_results: false }).unwrap();
+    assert_eq!(are_refused(&cluster), [true; 4]);
+    cluster.run_for(3 * MINUTE);
+    assert_eq!(are_refused(&cluster), [false; 4]);
+    assert!(private.iter().all(|block| !can_fetch(&mut cluster, guest, *block)));
+
     // Even a contributor who has the file is refused, until a manager has stored it for all.
+    temporary(&mut cluster, server, "zqdiary");
     let diary = "zqdiary ".repeat(100);
     let refusal = store(&mut cluster, guest, "mine", diary.as_bytes(), alone()).unwrap_err();
     assert!(refusal.message.contains("ask a person who manages the room"), "{refusal:?}");

@@ -14,8 +14,12 @@ use bytes::Bytes;
 impl Blocks {
     /// Handles `Put`, `Replace`, `Copy`, `Offer`, `Evict`, `Get` and responses to this node's `Get`s. The data plane routes all other messages.
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: BlockMessage, bulk: Bytes) {
-        if let Some(ticket) = private_claim(context, from, &message, &bulk) {
-            return refuse(context, from, ticket, BlockRefusal::NoSource);
+        // A claim would keep a private block beyond its text. So it gets none, and only its sender can be the source of a copy.
+        let private = private_claim(context, from, &message, &bulk);
+        if let Some((ticket, hash)) = private
+            && self.inventory.contains(BlockName::Content(hash))
+        {
+            return send(context, from, BlockMessage::Stored { ticket });
         }
 
         match message {
@@ -48,20 +52,12 @@ impl Blocks {
                     refuse(context, from, ticket, BlockRefusal::Busy);
                 } else {
                     let user = User::Peer { node: from, ticket, manifest };
+                    let sources = if private.is_some() { vec![from] } else { sources };
                     self.fetch(context, name, &sources, user);
                 }
             }
             BlockMessage::Get { ticket, name, offset, bytes_max } => {
-                let bytes_max = bytes_max.min(limits::FETCH_BYTES as u32);
-                let held = self.inventory.get(name).filter(|_| !matches!(name, BlockName::Receipt(_)));
-                if held.is_none() || !self.secrecy.allows(context, from, name, held) {
-                    send(context, from, BlockMessage::Missing { ticket });
-                } else if self.is_busy(bytes_max.into()) {
-                    refuse(context, from, ticket, BlockRefusal::Busy);
-                } else {
-                    self.inventory.touch(name, context.now);
-                    self.get(context, name, offset, bytes_max, Purpose::Give { to: from, ticket });
-                }
+                self.give(context, (from, ticket), name, offset, bytes_max);
             }
             BlockMessage::Data { ticket, total } => {
                 self.fetched_bytes += bulk.len() as u64;
@@ -82,6 +78,27 @@ impl Blocks {
             | BlockMessage::Results { .. }
             | BlockMessage::Incomplete { .. }
             | BlockMessage::Confirm { .. } => {}
+        }
+    }
+
+    /// Reads a part of a block for a peer that may have it.
+    fn give(
+        &mut self,
+        context: &mut Context<'_>,
+        (to, ticket): (NodeId, Ticket),
+        name: BlockName,
+        offset: u64,
+        bytes_max: u32,
+    ) {
+        let bytes_max = bytes_max.min(limits::FETCH_BYTES as u32);
+        let held = self.inventory.get(name).filter(|_| !matches!(name, BlockName::Receipt(_)));
+        if held.is_none() || !self.secrecy.allows(context, to, name, held) {
+            send(context, to, BlockMessage::Missing { ticket });
+        } else if self.is_busy(bytes_max.into()) {
+            refuse(context, to, ticket, BlockRefusal::Busy);
+        } else {
+            self.inventory.touch(name, context.now);
+            self.get(context, name, offset, bytes_max, Purpose::Give { to, ticket });
         }
     }
 
@@ -113,10 +130,13 @@ impl Blocks {
     }
 }
 
-/// The ticket of a message by which a contributor asks to keep a private block, without having its bytes.
-///
-/// That claim would keep the block beyond its text, and nothing would then say that it was private.
-fn private_claim(context: &Context<'_>, from: NodeId, message: &BlockMessage, bulk: &[u8]) -> Option<Ticket> {
+/// The ticket and the block, if a contributor asks to keep a private block and has not sent its bytes.
+fn private_claim(
+    context: &Context<'_>,
+    from: NodeId,
+    message: &BlockMessage,
+    bulk: &[u8],
+) -> Option<(Ticket, Hash)> {
     let (BlockMessage::Put { ticket, hash, .. }
     | BlockMessage::Replace { ticket, hash, .. }
     | BlockMessage::Copy { ticket, hash, .. }
@@ -125,8 +145,8 @@ fn private_claim(context: &Context<'_>, from: NodeId, message: &BlockMessage, bu
         return None;
     };
     let is_private = !secrecy::is_entrusted(context, from)
-        && secrecy::has_private_block(context.machine, from, std::iter::once(hash));
-    (is_private && Hash::of(bulk) != hash).then_some(ticket)
+        && secrecy::has_private_block(context.machine, context.cluster_time(), from, std::iter::once(hash));
+    (is_private && Hash::of(bulk) != hash).then_some((ticket, hash))
 }
 
 pub(super) fn send(context: &mut Context<'_>, to: NodeId, message: BlockMessage) {
