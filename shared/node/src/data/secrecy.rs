@@ -39,7 +39,7 @@ pub(crate) fn are_shared(machine: &StateMachine, texts: &[DocumentId]) -> bool {
 
 /// Whether one of these blocks belongs only to texts, saved answers or results that a member may not read.
 ///
-/// The member knows the hashes from its log. A text of its own with these hashes would be shared, and so would their blocks.
+/// The member knows the hashes from its log. If it added a text with these hashes, that would be shared, and so would their blocks.
 /// A block stays private while it is being erased, which `now`, the cluster's time, decides.
 pub(crate) fn has_private_block(
     machine: &StateMachine,

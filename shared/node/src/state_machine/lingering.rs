@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 /// Members that are online erase a block within a minute.
 const LINGERING_TIME: Duration = Duration::from_secs(2 * 60);
 
-/// It is in the order of the deletions, and no part of the replicated state.
+/// The recent deletions, oldest first. They are no part of the replicated state.
 #[derive(Debug, Default)]
 pub(super) struct Lingering(VecDeque<Deleted>);
 

@@ -251,7 +251,7 @@ fn Content(ContentProps { model, saved, now }: &ContentProps) -> Html {
     }
 }
 
-/// An image runs no script, whoever has saved the answer.
+/// An image runs no script, even if the SVG has one.
 fn picture([title, svg]: &[String; 2]) -> Html {
     html! { <img alt={title.clone()} src={format!("data:image/svg+xml,{}", js_sys::encode_uri_component(svg))} /> }
 }
