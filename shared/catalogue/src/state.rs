@@ -220,12 +220,6 @@ impl Catalogue {
         }
     }
 
-    /// Every version of every hand-in.
-    pub fn all_hand_ins(&self) -> impl Iterator<Item = DocumentId> {
-        let sources = self.rounds.keys().flat_map(|round| self.sources_in_round(*round));
-        sources.flat_map(|source| self.sources[&source].versions.iter().copied())
-    }
-
     pub(crate) fn sources_in_round(&self, number: u32) -> Vec<SourceId> {
         let first = Place::HandIn { round: number, pupil: Pupil::FIRST };
         self.places_from(first, |place| matches!(place, Place::HandIn { round, .. } if *round == number))

@@ -13,6 +13,7 @@ use crate::program::Program;
 use crate::state_machine::{Author, Command, NewText, State, StateMachine};
 use crate::wire::invitation::Permission;
 use crate::wire::peer::{LostEntries, PeerMessage, Redundancy};
+use crate::wire::proof::Proofs;
 use crate::wire::session::{Class, Profile};
 use base::ids::{Kind, NodeId};
 use base::rng::Rng;
@@ -57,6 +58,8 @@ pub(super) struct Context<'a> {
     pub submissions: &'a mut Vec<Submission>,
     /// Uploads that it plans then.
     pub arrivals: &'a mut Vec<Arrival>,
+    /// See [`Env::proofs`].
+    pub proofs: &'a mut BTreeMap<RequestId, Proofs>,
 }
 
 /// The owned state behind a [`Context`].
@@ -93,6 +96,8 @@ pub(super) struct Env {
     pub arrivals: Vec<Arrival>,
     /// The authors of pending requests from HTTP clients.
     pub clients: BTreeMap<RequestId, Author>,
+    /// For the pending requests that commit a contributor's upload.
+    pub proofs: BTreeMap<RequestId, Proofs>,
     pub forwarding: Forwarding,
     pub reservation: Reservation,
     /// See [`Request::HoldWrites`](crate::api::Request::HoldWrites).
@@ -136,6 +141,7 @@ impl Env {
             peers: Peers::new(),
             present_since: BTreeMap::new(),
             clients: BTreeMap::new(),
+            proofs: BTreeMap::new(),
             machine: StateMachine::default(),
             logged: LoggedMembers::default(),
             applied: Index::ZERO,
@@ -192,6 +198,12 @@ impl Env {
         Machine::of(node, kind, domain)
     }
 
+    /// Drops what was kept for a request that has ended.
+    pub fn forget_request(&mut self, id: RequestId) {
+        self.clients.remove(&id);
+        self.proofs.remove(&id);
+    }
+
     pub fn acting(&mut self) -> Acting<'_> {
         Acting(self)
     }
@@ -223,6 +235,7 @@ impl Env {
             ready,
             submissions: &mut self.submissions,
             arrivals: &mut self.arrivals,
+            proofs: &mut self.proofs,
         }
     }
 }

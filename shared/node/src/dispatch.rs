@@ -199,7 +199,7 @@ impl Node {
     }
 
     pub(super) fn abandoned(&mut self, id: RequestId) {
-        self.env.clients.remove(&id);
+        self.env.forget_request(id);
         self.proposals.abandon(id);
         self.requests.abandon(id);
         self.edits.abandon(id);

@@ -10,7 +10,7 @@ use super::{Node, permissions};
 use crate::program::Level;
 use crate::safety::Joining;
 use crate::state_machine::{Outcome, StateMachine};
-use crate::wire::peer::{Ask, ForwardError, Gossip, PeerMessage, Proposal, Verdict};
+use crate::wire::peer::{Ask, Gossip, PeerMessage, Proposal, Verdict};
 use crate::wire::session::{Frame, Peer, Presence, Profile, Welcome};
 use base::ids::{ClusterId, Kind, NodeId};
 use base::limits;
@@ -224,32 +224,19 @@ impl Node {
     }
 
     fn asked(&mut self, requester: Requester, ask: Ask) {
-        let taken = match &ask {
-            // A disconnected peer's permissions are unknown. It retries when it reconnects.
-            Ask::Apply(command)
-                if !command.is_for_members() || self.env.profile_of(requester.node).is_none() =>
-            {
-                self.frames_ignored += 1;
-                return;
-            }
-            Ask::Apply(command)
-                if let Err(rejection) = permissions::check(&self.env, requester.node, command) =>
-            {
-                let outcome = Outcome::Rejected(rejection);
-                let verdict = Verdict::Applied { index: self.env.applied, outcome };
-                return self.env.forwarding.answer(requester, verdict);
-            }
-            Ask::Apply(command)
-                if permissions::is_early(&self.env, requester.node, command, || {
-                    self.consensus.raft.entries_after(self.env.applied)
-                }) =>
-            {
-                Err(ForwardError::Busy)
-            }
-            Ask::Apply(_) | Ask::ReadIndex => {
-                self.leader_requests.take(&mut self.env.acting(), &mut self.consensus, requester, ask)
-            }
-        };
+        // A disconnected peer's permissions are unknown. It retries when it reconnects.
+        if let Some(command) = ask.command()
+            && (!command.is_for_members() || self.env.profile_of(requester.node).is_none())
+        {
+            self.frames_ignored += 1;
+            return;
+        }
+        if let Err(rejection) = permissions::check(&self.env, requester.node, &ask) {
+            let verdict = Verdict::Applied { index: self.env.applied, outcome: Outcome::Rejected(rejection) };
+            return self.env.forwarding.answer(requester, verdict);
+        }
+
+        let taken = self.leader_requests.take(&mut self.env.acting(), &mut self.consensus, requester, ask);
         if let Err(error) = taken {
             self.env.forwarding.answer(requester, Verdict::Failed(error));
         }

@@ -221,7 +221,7 @@ impl Node {
             self.settle(ready);
         }
         self.show(ready);
-        ready.replies.iter().for_each(|(id, _)| drop(self.env.clients.remove(id)));
+        ready.replies.iter().for_each(|(id, _)| self.env.forget_request(*id));
         ready.deadline = self.deadline();
         self.due_at = ready.deadline.as_ref().map(|deadline| deadline.at.max(self.env.now));
     }

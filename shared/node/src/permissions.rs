@@ -3,25 +3,29 @@
 
 use super::context::Env;
 use crate::data::secrecy;
-use crate::state_machine::{Author, Command, Rejection, Stamped, Uploaded};
+use crate::state_machine::{Author, Command, Rejection, StateMachine, Uploaded};
 use crate::wire::invitation::Permission;
+use crate::wire::peer::Ask;
+use crate::wire::proof::Proofs;
 use crate::wire::session::Eligibility;
-use base::ids::{DocumentId, Hash, JobId, NodeId};
+use base::collections::set_of;
+use base::ids::{DocumentId, JobId, NodeId};
 use catalogue::Step;
-use raft::{Entry, Message, Payload};
-use std::collections::BTreeSet;
+use raft::Message;
 
-/// Checks that `from` may propose this command.
-pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Rejection> {
-    if manages(env, from) {
-        return Ok(());
-    }
-    let hashes = command.blocks().iter().map(|block| block.hash);
-    if secrecy::has_private_block(&env.machine, env.clock.stamp(env.now), from, hashes) {
-        let reason = "the room has this text already, but not for this link: ask a person who manages the room to add it";
-        return Err(Rejection::Invalid(reason.to_owned()));
-    }
+/// Checks that `from` may ask for this.
+pub(super) fn check(env: &Env, from: NodeId, ask: &Ask) -> Result<(), Rejection> {
+    let (command, proofs) = match ask {
+        _ if manages(env, from) => return Ok(()),
+        Ask::ReadIndex => return Ok(()),
+        Ask::Apply(command) => (command, &Proofs::default()),
+        Ask::ApplyProven(command, proofs) => (command, proofs),
+    };
+    check_ownership(env, from, command)?;
+    check_possession(&env.machine, command, proofs)
+}
 
+fn check_ownership(env: &Env, from: NodeId, command: &Command) -> Result<(), Rejection> {
     let state = env.machine.state();
     let is_own = |by: Option<&Author>| match by {
         Some(by) if by.id == from => Ok(()),
@@ -68,25 +72,23 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
     }
 }
 
-/// Whether a contributor's command has to wait, because it shares a block with another member's entry that is still `unapplied`.
-///
-/// The contributor may have that entry already, and only the state says whether the block is private.
-pub(super) fn is_early(
-    env: &Env,
-    from: NodeId,
-    command: &Command,
-    unapplied: impl FnOnce() -> Vec<Entry>,
-) -> bool {
-    if manages(env, from) || command.blocks().is_empty() {
-        return false;
+/// Checks that a contributor has the bytes of each block that it names, unless the block is in the table that it changes.
+fn check_possession(machine: &StateMachine, command: &Command, proofs: &Proofs) -> Result<(), Rejection> {
+    let version = match command {
+        Command::Commit { uploaded: Some(uploaded), .. } if let Uploaded::Table(_, version) = &**uploaded => {
+            Some(version)
+        }
+        _ => None,
+    };
+    let current = version.and_then(|version| machine.table(version.table)).map(|(_, manifest)| manifest);
+    let kept = set_of(current.iter().flat_map(|manifest| &manifest.blocks).map(|block| block.hash));
+    if command.blocks().iter().all(|block| proofs.has(block.hash) || kept.contains(&block.hash)) {
+        return Ok(());
     }
 
-    let hashes: BTreeSet<Hash> = command.blocks().iter().map(|block| block.hash).collect();
-    unapplied().iter().any(|entry| {
-        let Payload::Command(bytes) = &entry.payload else { return false };
-        let Ok(Stamped { by, command, .. }) = Stamped::decode(bytes) else { return false };
-        by != from && command.blocks().iter().any(|block| hashes.contains(&block.hash))
-    })
+    // An honest contributor may have built on a version that was replaced meanwhile. A conflict makes it plan again.
+    let is_outdated = version.is_some_and(|version| version.earlier != current.map(|manifest| manifest.id));
+    Err(if is_outdated { Rejection::KeyConflict { current: None } } else { Rejection::NotPermitted })
 }
 
 pub(super) fn manages(env: &Env, node: NodeId) -> bool {

@@ -3,7 +3,7 @@
 use crate::observer::ENTRIES_MAX;
 use node::api::{Consistency, ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{CacheOperation, Call, Command, KeyChange, KeyOperation, Stamped};
-use node::wire::peer::{Ask, PeerMessage, Proposal};
+use node::wire::peer::{PeerMessage, Proposal};
 use node::wire::session::Frame;
 use raft::{AppendOutcome, Index, Message, Payload, Refusal};
 use serde::{Deserialize, Serialize};
@@ -147,9 +147,9 @@ impl Content {
     pub fn of(frame: &Frame) -> Option<Content> {
         Some(match PeerMessage::from_frame(frame).ok()? {
             PeerMessage::Raft(message) => Content::of_raft(&message),
-            PeerMessage::Proposal(Proposal::Ask(asks)) => Content::Forward(match &asks.first()?.1 {
-                Ask::Apply(applied) => command(applied).0,
-                Ask::ReadIndex => "a read".to_owned(),
+            PeerMessage::Proposal(Proposal::Ask(asks)) => Content::Forward(match asks.first()?.1.command() {
+                Some(applied) => command(applied).0,
+                None => "a read".to_owned(),
             }),
             PeerMessage::Proposal(Proposal::Answer(_)) => Content::Outcome,
             _ => return None,

@@ -239,7 +239,9 @@ impl DataPlane {
             | TaskMessage::Cancel { .. } => {
                 self.worker.message(context, &mut self.blocks, from, message);
             }
-            TaskMessage::Finished { .. } | TaskMessage::Failed { .. } => {
+            TaskMessage::Finished { .. }
+            | TaskMessage::FinishedProven { .. }
+            | TaskMessage::Failed { .. } => {
                 if let Some(leading) = &mut self.leading {
                     leading.scheduler.message(context, from, message);
                 }
@@ -519,6 +521,9 @@ impl DataPlane {
                     leading.repair.answered(context.me, ticket, &result, &mut leading.holders);
                     leading.scheduler.collected(context, &mut self.blocks, ticket);
                 }
+            }
+            BlockEvent::Proven { name, proof } => {
+                self.worker.proven(context, &mut self.blocks, name, proof.as_ref())
             }
             BlockEvent::Uploaded { chunk, result } => {
                 self.uploads.holder_answered(context, &mut self.blocks, chunk, context.me, None, result);

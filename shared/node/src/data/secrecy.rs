@@ -1,15 +1,16 @@
 //! What is sent to a member that does not manage the room. See `SECURITY.md`.
 //!
 //! Such a member has the whole log, and with it the hash of every block. So the sender decides, and it sends only what it knows to be
-//! shared.
+//! shared. The member cannot make a block shared by naming it, since that takes a [proof](crate::wire::proof).
 
 use super::blocks::inventory::Held;
+use crate::compute::TaskOutput;
 use crate::context::Context;
 use crate::contract::BlockName;
 use crate::state_machine::{Author, BlockRef, Document, Job, JobState, StateMachine};
-use crate::wire::peer::Manifest;
+use crate::wire::peer::{Manifest, TaskFailure, TaskMessage};
+use crate::wire::proof::Proofs;
 use base::ids::{DocumentId, Hash, NodeId};
-use base::time::Time;
 use catalogue::Place;
 use raft::Index;
 use std::collections::BTreeSet;
@@ -37,49 +38,22 @@ pub(crate) fn are_shared(machine: &StateMachine, texts: &[DocumentId]) -> bool {
     texts.iter().all(|id| machine.text_or_table(*id).is_some_and(|text| is_shared(machine, text)))
 }
 
-/// Whether one of these blocks belongs only to texts, saved answers or results that a member may not read.
-///
-/// The member knows the hashes from its log. If it added a text with these hashes, that would be shared, and so would their blocks.
-/// A block stays private while it is being erased, which `now`, the cluster's time, decides.
-pub(crate) fn has_private_block(
-    machine: &StateMachine,
-    now: Time,
-    node: NodeId,
-    hashes: impl Iterator<Item = Hash>,
-) -> bool {
-    let hashes: BTreeSet<Hash> = hashes.collect();
-    if hashes.is_empty() {
-        return false;
-    }
-
-    let state = machine.state();
-    let candidates = machine.indexes().temporary_texts().chain(machine.catalogue().all_hand_ins());
-    let texts =
-        candidates.filter(|id| !may_read(machine, node, *id)).filter_map(|id| machine.stored_text(id));
-    let answers = machine.saved_answers().filter(|answer| !is_shared_answer(machine, answer));
-    let mut private: BTreeSet<Hash> = texts
-        .chain(answers)
-        .flat_map(|it| blocks_of(machine, it))
-        .map(|block| block.hash)
-        .filter(|hash| hashes.contains(hash))
-        .collect();
-
-    let is_private_result = |hash: &&Hash| {
-        machine.indexes().results_with(**hash).any(|job| !may_see_job(machine, node, &state.jobs[&job]))
-    };
-    private.extend(hashes.iter().filter(is_private_result));
-    private.extend(machine.lingering_blocks(now, node).filter(|hash| hashes.contains(hash)));
-    if private.is_empty() {
-        return false;
-    }
-
-    // A manager may have counted a file, and also stored it.
-    for text in state.documents.values().filter(|text| may_read(machine, node, text.id)) {
-        for block in blocks_of(machine, text) {
-            private.remove(&block.hash);
+/// Takes the proofs off a worker's answer. A range counts as failed if a member that is not entrusted has not proven all its blocks.
+pub(crate) fn checked_answer(context: &Context<'_>, worker: NodeId, answer: TaskMessage) -> TaskMessage {
+    let (attempt, reduced, proofs) = match answer {
+        TaskMessage::Finished { attempt, output: TaskOutput::Reduced(reduced) } => {
+            (attempt, reduced, Proofs::default())
         }
+        TaskMessage::FinishedProven { attempt, reduced, proofs } => (attempt, reduced, proofs),
+        other => return other,
+    };
+
+    if is_entrusted(context, worker) || reduced.table.iter().all(|block| proofs.has(block.hash)) {
+        TaskMessage::Finished { attempt, output: TaskOutput::Reduced(reduced) }
+    } else {
+        let failure = TaskFailure::Unable("the result names blocks without their proofs".to_owned());
+        TaskMessage::Failed { attempt, failure }
     }
-    !private.is_empty()
 }
 
 fn is_shared_answer(machine: &StateMachine, answer: &Document) -> bool {

@@ -41,7 +41,7 @@ impl LeaderRequests {
             return Err(ForwardError::Busy);
         }
         match ask {
-            Ask::Apply(command) => {
+            Ask::Apply(command) | Ask::ApplyProven(command, _) => {
                 if !env.admits(&command) {
                     return Err(ForwardError::Busy);
                 }

@@ -305,10 +305,13 @@ impl Proposals {
             operation.stage = Stage::Waiting { retry_at: operation.expires_at };
             return;
         }
+        let proofs = operation.request().and_then(|request| env.proofs.get(&request));
+        let apply = |command| match proofs {
+            Some(proofs) => Ask::ApplyProven(command, proofs.clone()),
+            None => Ask::Apply(command),
+        };
         let ask = match &mut operation.kind {
-            OperationKind::Write { command, client, .. } => {
-                Ask::Apply(command.clone().sent_by(client.as_ref()))
-            }
+            OperationKind::Write { command, client, .. } => apply(command.clone().sent_by(client.as_ref())),
             OperationKind::Read { .. } => Ask::ReadIndex,
             OperationKind::Open => Ask::Apply(Command::OpenSession),
             OperationKind::Call { change, sequence, client, .. } => {
@@ -326,7 +329,7 @@ impl Proposals {
                     operation.stage = Stage::Waiting { retry_at: operation.expires_at };
                     return;
                 };
-                Ask::Apply(change.clone().command(sequence).sent_by(client.as_ref()))
+                apply(change.clone().command(sequence).sent_by(client.as_ref()))
             }
         };
         operation.attempts += 1;

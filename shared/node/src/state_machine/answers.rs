@@ -43,10 +43,8 @@ impl StateMachine {
 
     /// Does nothing unless this is the id of a saved answer.
     pub(super) fn delete_answer(&mut self, at: Time, id: DocumentId, changes: &mut Vec<Change>) {
-        if self.indexes.saved_answers.contains(&id)
-            && let Some(answer) = self.set_trashed(id, None)
-        {
-            self.note_private_deletion(None, &answer.document.blocks);
+        if self.indexes.saved_answers.contains(&id) {
+            self.set_trashed(id, None);
             self.insert_tombstone(at, id);
             changes.push(Change::TextErased(id));
         }

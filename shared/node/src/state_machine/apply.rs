@@ -4,7 +4,6 @@ use super::command::{Action, Command, Outcome, Rejection, Stamped};
 use super::fields::check_name;
 use super::jobs::JobKind;
 use super::key::{KeyEvent, KeyHappened};
-use super::lingering::Lingering;
 use super::policies::{MemberPolicy, PolicyRecord};
 use super::records::Indexes;
 use super::sessions::Call;
@@ -25,7 +24,6 @@ pub struct StateMachine {
     pub(super) sums: Sums,
     pub(super) indexes: Indexes,
     pub(super) encoder: Slot<Encoder>,
-    pub(super) lingering: Slot<Lingering>,
     /// See [`Mutation::OldCountsStay`](crate::Mutation::OldCountsStay).
     pub(crate) keeps_old_counts: bool,
 }

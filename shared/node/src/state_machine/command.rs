@@ -265,8 +265,32 @@ impl Command {
             Command::For { command, .. } => command.blocks(),
             Command::AddDocument { blocks, .. } | Command::AddText { blocks, .. } => blocks,
             Command::FinishJob { result, .. } => &result.table,
-            Command::Commit { uploaded: Some(uploaded), .. } => uploaded.blocks(),
-            _ => &[],
+            Command::Commit { uploaded, .. } => uploaded.as_deref().map_or(&[], Uploaded::blocks),
+            Command::DeleteDocument { .. }
+            | Command::DeleteDocumentOnly { .. }
+            | Command::DeleteTexts { .. }
+            | Command::SubmitJob { .. }
+            | Command::SubmitJobOf { .. }
+            | Command::CancelJob { .. }
+            | Command::FailJob { .. }
+            | Command::ForgetJob { .. }
+            | Command::DeleteResults { .. }
+            | Command::SetMember { .. }
+            | Command::ForgetMember { .. }
+            | Command::Quarantine { .. }
+            | Command::Pardon { .. }
+            | Command::Expire
+            | Command::OpenSession
+            | Command::ChangeKey { .. }
+            | Command::ExpireKeys
+            | Command::RaiseLevel { .. }
+            | Command::SetProgram { .. }
+            | Command::SetFields { .. }
+            | Command::SetPolicy { .. }
+            | Command::Report { .. }
+            | Command::RenameDocument { .. }
+            | Command::Convert { .. }
+            | Command::Evict { .. } => &[],
         }
     }
 

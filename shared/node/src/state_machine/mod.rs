@@ -11,7 +11,6 @@ mod fields;
 mod jobs;
 mod key;
 mod keys;
-mod lingering;
 pub mod migrate;
 mod policies;
 mod programs;

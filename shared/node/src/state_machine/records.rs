@@ -101,10 +101,6 @@ impl Indexes {
         self.texts.range(all).map(|(_, id)| *id)
     }
 
-    pub fn temporary_texts(&self) -> impl Iterator<Item = DocumentId> {
-        self.temporary.iter().map(|(_, id)| *id)
-    }
-
     /// The texts that have expired by then.
     pub fn expired(&self, at: Time) -> impl Iterator<Item = DocumentId> {
         self.temporary.iter().take_while(move |(end, _)| *end <= at).map(|(_, id)| *id)
@@ -195,16 +191,7 @@ impl StateMachine {
         self.sums.remove(document.fingerprint());
         expiry(&document).iter().for_each(|expiry| _ = self.indexes.temporary.remove(expiry));
         index_keys(&document).iter().for_each(|key| _ = self.indexes.texts.remove(key));
-
-        let is_hand_in =
-            self.indexes.identities.remove(&id).is_some_and(|identity| identity.hand_in.is_some());
-        if is_hand_in {
-            self.note_private_deletion(None, &document.blocks);
-        } else if document.expires_at.is_some() && !document.is_sample() {
-            let owner = document.by.as_ref().map(|by| by.id);
-            let blocks = self.table(id).map_or(&document.blocks, |(_, manifest)| &manifest.blocks).clone();
-            self.note_private_deletion(owner, &blocks);
-        }
+        self.indexes.identities.remove(&id);
         Some((document, self.replace_fields(id, TextFields::new())))
     }
 
@@ -317,13 +304,6 @@ impl StateMachine {
         self.indexes.inputs.remove(&id);
         self.indexes.expendable_jobs.remove(&id);
         table(&job).for_each(|block| _ = self.indexes.tables.remove(&block));
-
-        // Only the result of private texts withholds its words.
-        if let JobState::Done(result) = &job.state
-            && result.summary.max.as_ref().is_some_and(|word| word.prefix.is_empty())
-        {
-            self.note_private_deletion(job.by.as_ref().map(|by| by.id), &result.table);
-        }
         Some(job)
     }
 

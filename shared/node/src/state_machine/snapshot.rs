@@ -194,7 +194,7 @@ impl StateMachine {
     }
 }
 
-/// Holds what is not part of the replicated state, such as an encoder, so copies and comparisons leave it out.
+/// Holds an encoder. That is not part of the replicated state, so copies and comparisons leave it out.
 #[derive(Debug)]
 pub(super) struct Slot<T>(pub Option<Box<T>>);
 

@@ -1,6 +1,6 @@
 //! The permissions of invited members.
 
-use super::requests::added;
+use super::stories::upload;
 use crate::api::{ErrorCode, Reply, Request};
 use crate::program::Level;
 use crate::state_machine::KeyChange;
@@ -15,8 +15,8 @@ fn contributors_change_only_their_own_texts_and_jobs() {
     let level = |cluster: &Cluster| cluster.node(pupil).env.machine.state().programs.level();
     cluster.wait("authors", |cluster| level(cluster) == Level::NEWEST);
     let teacher = nodes.into_iter().find(|node| *node != pupil).expect("another member");
-    let [own, other] =
-        [(pupil, "own"), (teacher, "other")].map(|(node, name)| added(&mut cluster, node, name).id);
+    let [own, other] = [(pupil, "own"), (teacher, "other")]
+        .map(|(node, text)| upload(&mut cluster, node, text.as_bytes()).id);
     let change = KeyChange::put("colour".parse().expect("a key"), "red".into());
     let rename = |document| Request::RenameDocument { document, name: "mine".to_owned() };
     for refused in [

@@ -3,15 +3,20 @@
 use super::catalogue::{MINUTE, edit, save_answer, store};
 use super::stories::{put_chunk, result, submit, with_servers};
 use crate::api::{ErrorCode, Reply, Request};
-use crate::permissions;
-use crate::state_machine::{BlockRef, Command, Document, Job, JobKind, JobOptions, Retention, Stamped};
+use crate::compute::{Reduced, TaskOutput};
+use crate::data::secrecy;
+use crate::state_machine::{BlockRef, Command, Document, Job, JobKind, JobOptions, Retention};
 use crate::testing::Cluster;
 use crate::wire::invitation::Permission;
+use crate::wire::peer::{Ask, Attempt, BlockMessage, Manifest, PeerMessage, Proposal, TaskMessage};
+use crate::wire::proof::Proof;
 use crate::wire::session::Eligibility;
-use base::ids::{DocumentId, Hash, Kind, NodeId};
-use base::time::Time;
+use crate::{Input, Ready, Ticket};
+use base::ids::{DocumentId, Hash, JobId, Kind, NodeId};
+use base::time::Duration;
+use bytes::Bytes;
 use catalogue::{Edit, Placement, Pupil, RoundKey, RoundState, Upload};
-use raft::{Entry, Index, Payload, Term};
+use raft::Term;
 use words::sample::{Sample, SampleOptions};
 use words::{Chunker, Mode};
 
@@ -47,7 +52,7 @@ fn temporary(cluster: &mut Cluster, at: NodeId, marker: &str) -> Document {
 }
 
 fn has_block_with(cluster: &Cluster, node: NodeId, marker: &str) -> bool {
-    let has_marker = |block: &bytes::Bytes| block.windows(marker.len()).any(|part| part == marker.as_bytes());
+    let has_marker = |block: &Bytes| block.windows(marker.len()).any(|part| part == marker.as_bytes());
     cluster.blocks_of(node).values().any(has_marker)
 }
 
@@ -124,10 +129,15 @@ fn a_contributor_reads_a_saved_answer_only_with_all_its_texts_and_saves_none() {
     assert!(save_answer(&mut cluster, guest, "forged", &[novel]).is_err());
 }
 
+/// Hands the server a message that a changed program could send.
+fn forge(cluster: &mut Cluster, (guest, server): (NodeId, NodeId), message: &PeerMessage, bulk: &[u8]) {
+    cluster.handle(server, Input::frame(guest, message.to_frame(Bytes::copy_from_slice(bulk))));
+    cluster.run_for(Duration::from_millis(200));
+}
+
 #[test]
 fn a_contributor_cannot_make_private_blocks_a_text_of_its_own() {
     let (mut cluster, server, guest) = classroom(1208);
-    let alone = || Upload::new(Placement::ALONE, Default::default());
     let essay = hand_in(&mut cluster, server, "zqessay");
     let job = submit(&mut cluster, server, &[essay.id], Mode::Unicode);
     let table = result(&mut cluster, server, job).table[0];
@@ -135,41 +145,101 @@ fn a_contributor_cannot_make_private_blocks_a_text_of_its_own() {
     let answer = save_answer(&mut cluster, server, "zqanswer", &[essay.id]).unwrap();
     let private = [essay.blocks[0], table, exam.blocks[0], answer.blocks[0]];
 
-    let adding = |block| Command::AddDocument {
-        id: DocumentId::from_bytes([9; 10]),
-        name: "mine".into(),
-        blocks: vec![block],
-        retention: Retention::Keep,
+    let id = DocumentId::from_bytes([9; 10]);
+    let is_added = |cluster: &mut Cluster, block: BlockRef, proof: Proof| {
+        let (name, retention) = ("mine".into(), Retention::Keep);
+        let command = Command::AddDocument { id, name, blocks: vec![block], retention };
+        let asks = vec![
+            (Ticket(1), Ask::Apply(command.clone())),
+            (Ticket(2), Ask::ApplyProven(command, vec![proof].into())),
+        ];
+        forge(cluster, (guest, server), &PeerMessage::Proposal(Proposal::Ask(asks)), b"");
+        cluster.node(server).state().documents.contains_key(&id)
     };
-    let are_refused = |cluster: &Cluster| {
-        private.map(|block| permissions::check(&cluster.node(server).env, guest, &adding(block)).is_err())
-    };
-    assert_eq!(are_refused(&cluster), [true; 4]);
+    for block in private {
+        assert!(!is_added(&mut cluster, block, Proof::of(block.hash.as_bytes())));
+    }
 
-    // An entry that is not applied yet may be a private text too.
-    let stamped = Stamped { at: Time::ZERO, by: server, command: adding(private[0]) };
-    let entry =
-        Entry { index: Index::ZERO, term: Term::ZERO, payload: Payload::Command(stamped.encode().into()) };
-    let is_early = |block| {
-        permissions::is_early(&cluster.node(server).env, guest, &adding(block), || vec![entry.clone()])
-    };
-    assert_eq!([is_early(private[0]), is_early(private[1])], [true, false]);
-
-    // Deleted blocks stay private until they are erased.
+    // A member that was offline may still have a deleted block, however late it is and whoever leads.
     let ids = vec![essay.id, exam.id, answer.id];
     cluster.ask(server, Request::DeleteTexts { ids, rows: Vec::new(), keeps_results: false }).unwrap();
-    assert_eq!(are_refused(&cluster), [true; 4]);
-    cluster.run_for(3 * MINUTE);
-    assert_eq!(are_refused(&cluster), [false; 4]);
-    assert!(private.iter().all(|block| !can_fetch(&mut cluster, guest, *block)));
+    cluster.crash(server);
+    cluster.restart(server);
+    cluster.run_for(60 * MINUTE);
+    for block in private {
+        assert!(!is_added(&mut cluster, block, Proof::of(b"a guess")));
+    }
 
-    // Even a contributor who has the file is refused, until a manager has stored it for all.
-    temporary(&mut cluster, server, "zqdiary");
-    let diary = "zqdiary ".repeat(100);
-    let refusal = store(&mut cluster, guest, "mine", diary.as_bytes(), alone()).unwrap_err();
-    assert!(refusal.message.contains("ask a person who manages the room"), "{refusal:?}");
-    store(&mut cluster, server, "diary", diary.as_bytes(), alone()).unwrap();
-    store(&mut cluster, guest, "mine", diary.as_bytes(), alone()).unwrap();
+    assert!(is_added(&mut cluster, exam.blocks[0], Proof::of("zqexam ".repeat(100).as_bytes())));
+}
+
+#[test]
+fn a_contributor_who_has_a_private_text_may_add_it() {
+    let (mut cluster, server, guest) = classroom(1209);
+    let essay = hand_in(&mut cluster, server, "zqessay");
+
+    let upload = Upload::new(Placement::ALONE, Default::default());
+    let own = store(&mut cluster, guest, "mine", "zqessay ".repeat(30_000).as_bytes(), upload).unwrap();
+    assert_eq!(own.blocks, essay.blocks);
+}
+
+#[test]
+fn a_contributor_cannot_keep_a_private_block_from_being_erased() {
+    let (mut cluster, server, guest) = classroom(1210);
+    let exam = temporary(&mut cluster, server, "zqexam");
+    let known = temporary(&mut cluster, server, "zqknown");
+
+    let (ticket, hash) = (Ticket(1), exam.blocks[0].hash);
+    let manifest = Manifest::Document(DocumentId::from_bytes([9; 10]));
+    let proof = Proof::of("zqknown ".repeat(100).as_bytes());
+    for (claim, bulk) in [
+        (BlockMessage::Put { ticket, hash, manifest }, &b""[..]),
+        (BlockMessage::Put { ticket, hash, manifest }, b"other bytes"),
+        (BlockMessage::Replace { ticket, hash, manifest }, b""),
+        (BlockMessage::Copy { ticket, hash, manifest, sources: vec![guest] }, b""),
+        (BlockMessage::Offer { ticket, hash, manifest, sources: vec![guest] }, b""),
+        (BlockMessage::CopyProven { ticket, proof, manifest, sources: Vec::new() }, b""),
+    ] {
+        forge(&mut cluster, (guest, server), &PeerMessage::Block(claim), bulk);
+    }
+
+    let ids = vec![exam.id, known.id];
+    cluster.ask(server, Request::DeleteTexts { ids, rows: Vec::new(), keeps_results: false }).unwrap();
+    cluster.run_for(MINUTE);
+    assert!(!has_block_with(&cluster, server, "zqexam"));
+    assert!(has_block_with(&cluster, server, "zqknown"), "a proven claim holds");
+}
+
+#[test]
+fn a_contributor_confirms_a_verified_result() {
+    let (mut cluster, server, _guest) = classroom(1211);
+    let text = super::stories::upload(&mut cluster, server, "zqshared ".repeat(100).as_bytes()).id;
+
+    let (job, options) = (JobId::from_bytes([1; 10]), JobOptions { mode: Mode::Unicode, top: 20, verify: 2 });
+    let count = Request::SubmitJob { job: Some(job), documents: vec![text], options, kind: JobKind::Words };
+    cluster.ask(server, count).unwrap();
+    assert_eq!(result(&mut cluster, server, job).summary.totals.total, 100);
+}
+
+#[test]
+fn a_contributor_cannot_name_a_private_block_in_a_result() {
+    let (mut cluster, server, guest) = classroom(1212);
+    let block = temporary(&mut cluster, server, "zqexam").blocks[0];
+    let attempt = Attempt { job: JobId::from_bytes([1; 10]), task: 1, number: 1, term: Term::ZERO };
+    let reduced = Box::new(Reduced { table: vec![block], ..Reduced::default() });
+    let plain = TaskMessage::Finished { attempt, output: TaskOutput::Reduced(reduced.clone()) };
+    let proven = |bytes: &[u8]| {
+        let proofs = vec![Proof::of(bytes)].into();
+        TaskMessage::FinishedProven { attempt, reduced: reduced.clone(), proofs }
+    };
+
+    let answers = [plain.clone(), proven(b"a guess"), proven("zqexam ".repeat(100).as_bytes())];
+    cluster.poke(server, |node| {
+        let mut ready = Ready::default();
+        let context = node.env.context(&mut ready);
+        let is_accepted = |answer| secrecy::checked_answer(&context, guest, answer) == plain;
+        assert_eq!(answers.map(is_accepted), [false, false, true]);
+    });
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The wire protocols: [`peer`] between members, and [`session`] between a node and its relay, from the crate of that name.
 
 pub mod peer;
+pub mod proof;
 
 pub use ::session::{
     SESSION_VERSION, cutter, fragment, frames as session, host, identity, invitation, lineage, link, minute,

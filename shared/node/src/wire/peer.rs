@@ -1,9 +1,10 @@
 //! Frames between members. The relay carries them and never looks inside.
 
 use super::PEER_VERSION;
+use super::proof::{Proof, Proofs};
 use super::session::Frame;
 use crate::block::BlockName;
-use crate::compute::{Function, TaskOutput};
+use crate::compute::{Function, Reduced, TaskOutput};
 #[cfg(doc)]
 use crate::program::Level;
 use crate::state_machine::{Command, Outcome};
@@ -55,6 +56,17 @@ pub enum Ask {
     Apply(Command),
     /// From which index on is a read linearizable (dissertation §6.4)?
     ReadIndex,
+    /// Like `Apply`, from a contributor, with the proofs of the blocks that the command names. Since level 8.
+    ApplyProven(Command, Proofs),
+}
+
+impl Ask {
+    pub fn command(&self) -> Option<&Command> {
+        match self {
+            Ask::Apply(command) | Ask::ApplyProven(command, _) => Some(command),
+            Ask::ReadIndex => None,
+        }
+    }
 }
 
 /// The leader's response to a request.
@@ -91,7 +103,8 @@ pub enum BlockMessage {
         hash: Hash,
         manifest: Manifest,
     },
-    /// Asks to fetch this content from one of `sources` and to keep it. Answered as a `Put` is.
+    /// Asks to fetch this content from one of `sources` and to keep it. Without sources, it succeeds only if the block is
+    /// there. Answered as a `Put` is.
     Copy {
         ticket: Ticket,
         hash: Hash,
@@ -159,6 +172,29 @@ pub enum BlockMessage {
         hash: Hash,
         manifest: Manifest,
     },
+    /// Like `Copy`, from a contributor, which names the block by its proof. Since level 8.
+    CopyProven {
+        ticket: Ticket,
+        proof: Proof,
+        manifest: Manifest,
+        sources: Vec<NodeId>,
+    },
+}
+
+impl BlockMessage {
+    /// Asks for a copy of a block, with its proof if `proofs` has it.
+    pub fn copy(
+        ticket: Ticket,
+        hash: Hash,
+        manifest: Manifest,
+        sources: Vec<NodeId>,
+        proofs: &Proofs,
+    ) -> Self {
+        match proofs.get(hash) {
+            Some(proof) => BlockMessage::CopyProven { ticket, proof: proof.clone(), manifest, sources },
+            None => BlockMessage::Copy { ticket, hash, manifest, sources },
+        }
+    }
 }
 
 /// A text with parts that no connected member has.
@@ -261,6 +297,12 @@ pub enum TaskMessage {
         list: Bytes,
         inputs: Vec<BlockName>,
         sources: Vec<Vec<NodeId>>,
+    },
+    /// Like `Finished`, from a contributor that has reduced a range, with the proofs of its blocks. Since level 8.
+    FinishedProven {
+        attempt: Attempt,
+        reduced: Box<Reduced>,
+        proofs: Proofs,
     },
 }
 

@@ -35,6 +35,7 @@ use crate::context::Context;
 use crate::contract::{Allowance, BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
 use crate::state_machine::{BlockRef, Change, JobState};
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, StoreStatus};
+use crate::wire::proof::Proof;
 use base::ids::{Hash, JobId, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
@@ -88,6 +89,8 @@ pub(crate) enum BlockEvent {
     Copied { ticket: Ticket, result: Result<(), BlockRefusal> },
     /// The local write of an uploaded chunk has ended.
     Uploaded { chunk: ChunkId, result: Result<(), BlockRefusal> },
+    /// The worker has asked for the proof of a block. `None`: the block cannot be read.
+    Proven { name: BlockName, proof: Option<Proof> },
 }
 
 impl Blocks {

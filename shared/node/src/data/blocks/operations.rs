@@ -6,6 +6,7 @@ use crate::context::Context;
 use crate::contract::{Allowance, BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
 use crate::data::uploads::ChunkId;
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest};
+use crate::wire::proof::Proof;
 use base::ids::NodeId;
 use base::limits;
 use base::time::Time;
@@ -26,6 +27,7 @@ pub(super) enum Purpose {
     Input,
     Upload { chunk: ChunkId, manifest: Manifest, allowance: Allowance },
     Read { request: RequestId },
+    Prove,
     Scrub,
     Probe,
 }
@@ -123,6 +125,11 @@ impl Blocks {
         self.get(context, name, 0, 0, Purpose::Scrub);
     }
 
+    /// Reads a block for its proof, which arrives as an event.
+    pub fn prove(&mut self, context: &mut Context<'_>, name: BlockName) {
+        self.get(context, name, 0, limits::BLOCK_BYTES_MAX as u32, Purpose::Prove);
+    }
+
     /// Checks that the store still answers, if tasks have been reading it for a while.
     pub fn probe(&mut self, context: &mut Context<'_>, has_tasks: bool) {
         if !self.watch.is_probe_due(has_tasks, context.now) {
@@ -200,6 +207,7 @@ impl Blocks {
             }
             Purpose::Give { to, ticket } => self.given(context, name, to, ticket, result),
             Purpose::Read { request } => self.was_read(context, name, request, result),
+            Purpose::Prove => self.proven(context, name, result),
             Purpose::Scrub => self.verified(context, name, &result),
             Purpose::Probe => {}
         }
@@ -220,6 +228,15 @@ impl Blocks {
             }
             _ => context.reply(request, Err(no_block())),
         }
+    }
+
+    fn proven(&mut self, context: &mut Context<'_>, name: BlockName, result: BlockResult) {
+        if let Err(error) = &result {
+            self.read_failed(context, name, error);
+        }
+        let proof =
+            if let Ok(BlockOutcome::Data { bytes, .. }) = result { Some(Proof::of(&bytes)) } else { None };
+        self.events.push_back(BlockEvent::Proven { name, proof });
     }
 
     fn verified(&mut self, context: &mut Context<'_>, name: BlockName, result: &BlockResult) {

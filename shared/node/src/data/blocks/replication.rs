@@ -4,6 +4,7 @@ use super::placement;
 use crate::context::Context;
 use crate::contract::Ticket;
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
+use crate::wire::proof::Proofs;
 use base::ids::{Hash, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
@@ -13,6 +14,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 pub(crate) struct Replication {
     manifest: Manifest,
     blocks: Vec<Block>,
+    /// Empty if this member manages the room.
+    pub proofs: Proofs,
     /// The indexes of blocks that need more copies.
     queue: VecDeque<usize>,
     asked: BTreeMap<Ticket, Asked>,
@@ -72,13 +75,18 @@ struct Asked {
 
 impl Replication {
     /// Each block comes with the members that hold it.
-    pub fn new(manifest: Manifest, blocks: impl IntoIterator<Item = (Hash, Vec<NodeId>)>) -> Replication {
+    pub fn new(
+        manifest: Manifest,
+        blocks: impl IntoIterator<Item = (Hash, Vec<NodeId>)>,
+        proofs: Proofs,
+    ) -> Replication {
         let blocks: Vec<Block> =
             blocks.into_iter().map(|(hash, sources)| Block { hash, sources, copies: Vec::new() }).collect();
         Replication {
             manifest,
             queue: (0..blocks.len()).collect(),
             blocks,
+            proofs,
             asked: BTreeMap::new(),
             unfit: BTreeSet::new(),
             avoided: Vec::new(),
@@ -126,7 +134,7 @@ impl Replication {
             for node in more {
                 let ticket = context.tickets.next();
                 self.asked.insert(ticket, Asked { block, node, until: context.now + COPY_TIMEOUT });
-                let copy = BlockMessage::Copy { ticket, hash, manifest, sources: sources.clone() };
+                let copy = BlockMessage::copy(ticket, hash, manifest, sources.clone(), &self.proofs);
                 context.control(node, &PeerMessage::Block(copy));
             }
         }

@@ -5,33 +5,29 @@ use super::{BlockResult, Blocks, User};
 use crate::context::Context;
 use crate::contract::{Allowance, BlockName, BlockOutcome, Ticket};
 use crate::data::secrecy;
-use crate::wire::peer::{BlockMessage, BlockRefusal, PeerMessage};
+use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
 use crate::wire::session::Class;
 use base::ids::{Hash, NodeId};
 use base::limits;
 use bytes::Bytes;
 
 impl Blocks {
-    /// Handles `Put`, `Replace`, `Copy`, `Offer`, `Evict`, `Get` and responses to this node's `Get`s. The data plane routes all other messages.
+    /// Handles requests for blocks, and the responses to this node's `Get`s. The data plane routes all other messages.
+    ///
+    /// A contributor has to show that it has a block. Otherwise its claim could keep a private block beyond the deletion of its text.
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: BlockMessage, bulk: Bytes) {
-        // A claim would keep a private block beyond its text. So it gets none, and only its sender can be the source of a copy.
-        let private = private_claim(context, from, &message, &bulk);
-        if let Some((ticket, hash)) = private
-            && self.inventory.contains(BlockName::Content(hash))
-        {
-            return send(context, from, BlockMessage::Stored { ticket });
-        }
-
+        let is_entrusted = secrecy::is_entrusted(context, from);
         match message {
             BlockMessage::Put { ticket, hash, manifest }
             | BlockMessage::Replace { ticket, hash, manifest } => {
                 let name = BlockName::Content(hash);
                 let may_overdraw = matches!(message, BlockMessage::Replace { .. }) && context.manages(from);
                 let allowance = if may_overdraw { Allowance::Overdraft } else { Allowance::Normal };
-                if self.inventory.contains(name) {
+                let is_held = self.inventory.contains(name);
+                if is_held && (is_entrusted || Hash::of(&bulk) == hash) {
                     self.claim(context, name, manifest);
                     send(context, from, BlockMessage::Stored { ticket });
-                } else if bulk.is_empty() || bulk.len() > limits::BLOCK_BYTES_MAX {
+                } else if is_held || bulk.is_empty() || bulk.len() > limits::BLOCK_BYTES_MAX {
                     refuse(context, from, ticket, BlockRefusal::Damaged);
                 } else if self.is_busy(bulk.len() as u64) {
                     refuse(context, from, ticket, BlockRefusal::Busy);
@@ -40,6 +36,9 @@ impl Blocks {
                 }
             }
             BlockMessage::Evict { blocks } => self.evict(context, from, blocks),
+            BlockMessage::Copy { ticket, .. } | BlockMessage::Offer { ticket, .. } if !is_entrusted => {
+                refuse(context, from, ticket, BlockRefusal::NoSource);
+            }
             BlockMessage::Offer { ticket, .. }
                 if self.is_metered || !self.has_space_for_working_copies(context) =>
             {
@@ -47,14 +46,10 @@ impl Blocks {
             }
             BlockMessage::Copy { ticket, hash, manifest, sources }
             | BlockMessage::Offer { ticket, hash, manifest, sources } => {
-                let name = BlockName::Content(hash);
-                if self.fetches.is_full(name) {
-                    refuse(context, from, ticket, BlockRefusal::Busy);
-                } else {
-                    let user = User::Peer { node: from, ticket, manifest };
-                    let sources = if private.is_some() { vec![from] } else { sources };
-                    self.fetch(context, name, &sources, user);
-                }
+                self.copy(context, (from, ticket), hash, manifest, &sources);
+            }
+            BlockMessage::CopyProven { ticket, proof, manifest, sources } => {
+                self.copy(context, (from, ticket), proof.hash(), manifest, &sources);
             }
             BlockMessage::Get { ticket, name, offset, bytes_max } => {
                 self.give(context, (from, ticket), name, offset, bytes_max);
@@ -78,6 +73,26 @@ impl Blocks {
             | BlockMessage::Results { .. }
             | BlockMessage::Incomplete { .. }
             | BlockMessage::Confirm { .. } => {}
+        }
+    }
+
+    /// Keeps a block for a peer, and fetches it first if need be.
+    fn copy(
+        &mut self,
+        context: &mut Context<'_>,
+        (node, ticket): (NodeId, Ticket),
+        hash: Hash,
+        manifest: Manifest,
+        sources: &[NodeId],
+    ) {
+        let name = BlockName::Content(hash);
+        let is_held = self.inventory.contains(name);
+        if !is_held && sources.is_empty() {
+            refuse(context, node, ticket, BlockRefusal::NoSource);
+        } else if !is_held && self.fetches.is_full(name) {
+            refuse(context, node, ticket, BlockRefusal::Busy);
+        } else {
+            self.fetch(context, name, sources, User::Peer { node, ticket, manifest });
         }
     }
 
@@ -128,25 +143,6 @@ impl Blocks {
         self.served_bytes + more_bytes > limits::SERVED_BYTES_MAX
             || self.operations.len() >= limits::STORE_OPERATIONS_MAX
     }
-}
-
-/// The ticket and the block, if a contributor asks to keep a private block and has not sent its bytes.
-fn private_claim(
-    context: &Context<'_>,
-    from: NodeId,
-    message: &BlockMessage,
-    bulk: &[u8],
-) -> Option<(Ticket, Hash)> {
-    let (BlockMessage::Put { ticket, hash, .. }
-    | BlockMessage::Replace { ticket, hash, .. }
-    | BlockMessage::Copy { ticket, hash, .. }
-    | BlockMessage::Offer { ticket, hash, .. }) = *message
-    else {
-        return None;
-    };
-    let is_private = !secrecy::is_entrusted(context, from)
-        && secrecy::has_private_block(context.machine, context.cluster_time(), from, std::iter::once(hash));
-    (is_private && Hash::of(bulk) != hash).then_some((ticket, hash))
 }
 
 pub(super) fn send(context: &mut Context<'_>, to: NodeId, message: BlockMessage) {

@@ -293,6 +293,7 @@ impl Scheduler {
 
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: TaskMessage) {
         self.silent.remove(&from);
+        let message = secrecy::checked_answer(context, from, message);
         if let TaskMessage::Finished { attempt, .. } | TaskMessage::Failed { attempt, .. } = &message
             && let Some(running) =
                 self.runs.get(&attempt.job).and_then(|run| run.running.get(&attempt.number))

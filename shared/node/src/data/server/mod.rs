@@ -71,6 +71,7 @@ impl Server {
             | TaskMessage::AssignRows { .. }
             | TaskMessage::Cancel { .. }
             | TaskMessage::Finished { .. }
+            | TaskMessage::FinishedProven { .. }
             | TaskMessage::Failed { .. }
             | TaskMessage::Layout { .. } => {}
         }

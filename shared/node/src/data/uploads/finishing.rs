@@ -59,7 +59,8 @@ impl Upload {
         };
         let thin = self.stored.values().filter(|stored| is_thin(&stored.holders));
         let blocks = thin.map(|stored| (stored.block.hash, stored.holders.clone()));
-        let mut replication = Replication::new(Manifest::Document(self.document), blocks);
+        let mut replication =
+            Replication::new(Manifest::Document(self.document), blocks, self.proofs.clone());
         replication.pump(context);
         if !replication.is_idle() {
             self.finishing = Some(Finishing { replication, origin: origin.clone(), waiting: vec![id] });

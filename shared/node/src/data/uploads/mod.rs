@@ -16,15 +16,19 @@ use crate::contract::{Allowance, RequestId, Ticket};
 use crate::errors;
 use crate::state_machine::{BlockRef, NewText, Origin, Rejection, Retention};
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
+use crate::wire::proof::{Proof, Proofs};
 use crate::wire::session::Class;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};
-use base::limits;
 use base::time::Time;
+use base::{codec, limits};
 use catalogue::Placement;
 use chunk::{Chunk, LATE_HOLDER_TIME, Next, PUT_TIMEOUT};
 use finishing::{Finishing, Held};
 use renewal::Renewal;
 use std::collections::{BTreeMap, VecDeque};
+
+/// An upload's proofs share a frame with its command. Only thousands of chunks of under a kilobyte exceed this.
+const PROOFS_BYTES_MAX: usize = limits::FRAME_HEAD_BYTES_MAX / 2;
 
 #[derive(Debug, Default)]
 pub(crate) struct Uploads {
@@ -129,6 +133,7 @@ impl Uploads {
             details: None,
             finishing: None,
             renewal: Renewal::default(),
+            proofs: Proofs::default(),
         };
         self.uploads.insert(upload, opened);
         self.wake = None;
@@ -182,6 +187,9 @@ impl Uploads {
                 Manifest::Document(upload.document),
             );
         }
+        if !context.manages(context.me) {
+            upload.proofs.add(Proof::of(&chunk.bytes));
+        }
         upload.under_way.insert(position, chunk);
         self.advance(context, blocks, (upload_id, position));
         Ok(None)
@@ -218,6 +226,9 @@ impl Uploads {
         let position = upload.next_position();
         if !upload.under_way.is_empty() || position as usize != upload.stored.len() {
             return Err(refusals::chunk_missing(position));
+        }
+        if codec::encoded_bytes(&upload.proofs) > PROOFS_BYTES_MAX {
+            return Err(refusals::too_many_short_chunks());
         }
         if upload.was_deleted {
             return Err(errors::rejected(Rejection::NoDocument(upload.document)));
@@ -262,6 +273,9 @@ impl Uploads {
             retention: upload.retention,
             origin,
         };
+        if !upload.proofs.is_empty() {
+            context.proofs.insert(request, upload.proofs.clone());
+        }
         match upload.details.clone() {
             Some(details) => context.arrivals.push(Arrival { request, text, details }),
             None => context.submit(text.into_command(), Some(request)),
@@ -584,6 +598,8 @@ struct Upload {
     details: Option<Details>,
     finishing: Option<Finishing>,
     renewal: Renewal,
+    /// Empty if this member manages the room.
+    proofs: Proofs,
 }
 
 #[derive(Clone, Debug)]

@@ -58,6 +58,10 @@ pub(super) fn too_many_chunks() -> RequestError {
     )
 }
 
+pub(super) fn too_many_short_chunks() -> RequestError {
+    failure(ErrorCode::TooLarge, "the upload has too many short chunks", "send it again in larger chunks")
+}
+
 pub(super) fn other_chunk(position: u32) -> RequestError {
     let message = format!("chunk {position} was sent before with other bytes");
     failure(ErrorCode::Conflict, message, "start a new upload")

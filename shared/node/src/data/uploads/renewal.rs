@@ -84,11 +84,10 @@ impl Upload {
             if claim.attempts > ATTEMPTS_MAX {
                 silent = Some(claim.holder);
             }
-            // Without content, a put succeeds only if the block is there.
             let hash = self.stored[&claim.position].block.hash;
-            let put =
-                BlockMessage::Put { ticket: claim.ticket, hash, manifest: Manifest::Document(self.document) };
-            context.control(claim.holder, &PeerMessage::Block(put));
+            let manifest = Manifest::Document(self.document);
+            let copy = BlockMessage::copy(claim.ticket, hash, manifest, Vec::new(), &self.proofs);
+            context.control(claim.holder, &PeerMessage::Block(copy));
         }
 
         if let Some(silent) = silent {

@@ -12,6 +12,7 @@ use crate::compute::{Function, Reduced, RowList, TaskOutput, receipt_bytes};
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, ComputeTask, Ticket};
 use crate::wire::peer::{Attempt, BlockRefusal, Manifest, TaskFailure, TaskMessage};
+use crate::wire::proof::{Proof, Proofs};
 use base::ids::{JobId, NodeId};
 use base::limits;
 use base::time::Time;
@@ -65,6 +66,8 @@ enum Phase {
     Fetching(BTreeSet<BlockName>),
     Ready,
     Computing,
+    /// A contributor reads the blocks of the range that it has reduced, for their proofs.
+    Proving(Proofs, Box<Reduced>),
     Replicating(Replication, Box<Reduced>),
 }
 
@@ -122,6 +125,7 @@ impl Worker {
                 self.cancel(context, blocks, |asked, by| *asked == attempt && by == from);
             }
             TaskMessage::Finished { .. }
+            | TaskMessage::FinishedProven { .. }
             | TaskMessage::Failed { .. }
             | TaskMessage::Layout { .. }
             | TaskMessage::Call { .. }
@@ -310,14 +314,12 @@ impl Worker {
                 self.note_speed(input_bytes, micros);
                 self.finish(id, output);
             }
+            Ok(TaskOutput::Reduced(reduced)) if context.manages(context.me) || reduced.table.is_empty() => {
+                self.begin_replication(context, id, reduced, Proofs::default());
+            }
             Ok(TaskOutput::Reduced(reduced)) => {
-                // Any of the jobs that requested the task will do.
-                let Some(job) = task.requesters.first().map(|(attempt, _)| attempt.job) else { return };
-                let blocks = reduced.table.iter().map(|block| (block.hash, vec![context.me]));
-                let replication =
-                    Replication::new(Manifest::Table(job), blocks).avoiding(&self.silent, context);
-                task.phase = Phase::Replicating(replication, reduced);
-                self.replicate(context, id);
+                reduced.table.iter().for_each(|block| blocks.prove(context, BlockName::of_ref(block)));
+                task.phase = Phase::Proving(Proofs::default(), reduced);
             }
             Err(ComputeError::InputMissing(name)) => {
                 blocks.lost(context, name);
@@ -422,15 +424,73 @@ impl Worker {
         self.pump(context);
     }
 
+    /// Handles the proof of a block that this member has reduced, or its lack.
+    pub fn proven(
+        &mut self,
+        context: &mut Context<'_>,
+        blocks: &mut Blocks,
+        name: BlockName,
+        proof: Option<&Proof>,
+    ) {
+        let (mut complete, mut failed) = (Vec::new(), Vec::new());
+        for (id, task) in &mut self.tasks {
+            let Phase::Proving(proofs, reduced) = &mut task.phase else { continue };
+            if !reduced.table.iter().any(|block| BlockName::of_ref(block) == name) {
+                continue;
+            }
+            match proof {
+                Some(proof) => proofs.add(proof.clone()),
+                None => failed.push(*id),
+            }
+            if proof.is_some() && reduced.table.iter().all(|block| proofs.has(block.hash)) {
+                complete.push((*id, std::mem::take(reduced), std::mem::take(proofs)));
+            }
+        }
+
+        for (id, reduced, proofs) in complete {
+            self.begin_replication(context, id, reduced, proofs);
+        }
+        for id in failed {
+            self.fail(context, blocks, id, TaskFailure::Unable("it cannot read its result".to_owned()));
+        }
+    }
+
+    fn begin_replication(
+        &mut self,
+        context: &mut Context<'_>,
+        id: u64,
+        reduced: Box<Reduced>,
+        proofs: Proofs,
+    ) {
+        let Some(task) = self.tasks.get_mut(&id) else { return };
+        // Any of the jobs that requested the task will do.
+        let Some(job) = task.requesters.first().map(|(attempt, _)| attempt.job) else { return };
+        let blocks = reduced.table.iter().map(|block| (block.hash, vec![context.me]));
+        let replication =
+            Replication::new(Manifest::Table(job), blocks, proofs).avoiding(&self.silent, context);
+        task.phase = Phase::Replicating(replication, reduced);
+        self.replicate(context, id);
+    }
+
     fn replicate(&mut self, context: &mut Context<'_>, id: u64) {
         let Some(Task { phase: Phase::Replicating(replication, reduced), .. }) = self.tasks.get_mut(&id)
         else {
             return;
         };
         replication.pump(context);
-        if replication.is_done() {
-            let output = TaskOutput::Reduced(std::mem::take(reduced));
-            self.finish(id, output);
+        if !replication.is_done() {
+            return;
+        }
+
+        let (reduced, proofs) = (std::mem::take(reduced), std::mem::take(&mut replication.proofs));
+        if proofs.is_empty() {
+            self.finish(id, TaskOutput::Reduced(reduced));
+        } else if let Some(task) = self.tasks.remove(&id) {
+            self.answer(task, |attempt| TaskMessage::FinishedProven {
+                attempt,
+                reduced: reduced.clone(),
+                proofs: proofs.clone(),
+            });
         }
     }
 

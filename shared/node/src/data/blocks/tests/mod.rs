@@ -314,7 +314,7 @@ fn the_cost_of_a_copy_is_bounded_for_any_request() {
     let (get, _) = story.asked(2);
     for n in 1..=limits::FETCH_USERS_MAX as u64 {
         assert_eq!(story.answered(), [], "{n} askers");
-        story.receive(1, copy(Ticket(n), hash, vec![]), b"");
+        story.receive(1, copy(Ticket(n), hash, vec![node(2)]), b"");
     }
     let ticket = Ticket(limits::FETCH_USERS_MAX as u64);
     assert_eq!(story.answered(), [BlockMessage::Refused { ticket, refusal: BlockRefusal::Busy }]);
