@@ -293,12 +293,7 @@ impl Workload {
         let Some(documents) = self.jobs.get(&id) else { return Ok(()) };
         match state {
             JobState::Done(result) => {
-                let mut expected = self.expected(documents).map(|table| Summary::of(&table, TOP));
-                if let Some(expected) = &mut expected
-                    && result.summary.readable_top().is_empty()
-                {
-                    expected.withhold_words();
-                }
+                let expected = self.expected(documents).map(|table| Summary::of(&table, TOP));
                 if expected.is_some_and(|expected| expected != result.summary) {
                     return Err(Violation::Workload(format!("job {id} has a wrong result")));
                 }
