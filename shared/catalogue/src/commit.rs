@@ -3,7 +3,7 @@
 use crate::doubts::{Stage, Unsettled};
 use crate::fields::{is_same_name, named};
 use crate::migrate::{Comparison, is_own_field};
-use crate::records::{File, Folder, Place, Reading, Round, Why};
+use crate::records::{File, Folder, Member, Place, Reading, Round, Why};
 use crate::texts::digest;
 use crate::{Catalogue, Fields, IndexKey, Origin, TableOrigin, Texts, TextsMut, Values};
 use base::collections::set_of;
@@ -127,6 +127,11 @@ pub enum Step {
     },
     /// Sets the room's word rules. `None` stands for the standard rules.
     WordRules(Option<Mode>),
+    /// Records which members of its file contain a text of the project.
+    InMembers {
+        text: DocumentId,
+        members: Vec<Member>,
+    },
 }
 
 impl Step {
@@ -144,6 +149,7 @@ impl Step {
             | Step::Label { text, .. }
             | Step::FromTable { text, .. }
             | Step::CopiedRows { table: text, .. }
+            | Step::InMembers { text, .. }
             | Step::PartRead { text, .. } => vec![*text],
             Step::TrashRows(texts) => texts.clone(),
             Step::KeepTrashFor { .. }
@@ -313,6 +319,9 @@ impl Catalogue {
             }),
             Step::CopiedRows { table, rows } => {
                 self.relate(table, texts, &|relations| relations.copied_rows.clone_from(&rows));
+            }
+            Step::InMembers { text, members } => {
+                self.change_relations(text, &|relations| relations.members.clone_from(&members));
             }
             Step::TrashRows(_) => trash(self, Why::LeftFile),
             Step::Compared(found) => self.record_comparisons(&found, texts),

@@ -3,7 +3,7 @@
 use crate::doubts::Decision;
 use crate::identity::{Doubt, InDoubt, Intent};
 use crate::migrate::Comparison;
-use crate::records::{Folder, Pupil, Reading, Round, RoundKey, RoundState};
+use crate::records::{Folder, Member, Pupil, Reading, Round, RoundKey, RoundState};
 use crate::{Fields, ROUNDS_MAX, TableVersion, Text};
 use base::ids::{DocumentId, Hash, NodeId};
 use bytes::Bytes;
@@ -159,6 +159,8 @@ pub enum Edit {
         reading: Reading,
         texts: Vec<DocumentId>,
     },
+    /// Says which members of their files contain these texts of the project.
+    RecordMembers(Vec<(DocumentId, Vec<Member>)>),
     /// All texts of the file have been uploaded or adopted.
     FinishFile(Reading),
     RecordComparisons(Vec<(DocumentId, Comparison)>),

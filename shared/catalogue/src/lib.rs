@@ -42,7 +42,7 @@ pub use fields::{Field, Fields, Origin, Values};
 pub use plan::{Plan, Planner};
 pub use query::{Answer, HandIn, Query, TrashPage, TrashedText};
 pub use records::{
-    Entry, File, Folder, Place, Pupil, Reading, Round, RoundKey, RoundState, Source, SourceId, Why,
+    Entry, File, Folder, Member, Place, Pupil, Reading, Round, RoundKey, RoundState, Source, SourceId, Why,
 };
 pub use relations::{CopySet, HandedIn, Identity, Relations, TableOrigin};
 pub use state::{Catalogue, Settings};

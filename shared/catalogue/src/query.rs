@@ -2,13 +2,13 @@
 
 use crate::doubts::OpenDoubts;
 use crate::fields::named;
-use crate::records::{File, Folder, Place, Pupil, Round, SourceId, Why};
-use crate::{AUTHOR, BATCH_MAX, Catalogue, Texts};
+use crate::records::{File, Folder, Member, Place, Pupil, Round, SourceId, Why};
+use crate::{AUTHOR, BATCH_MAX, Catalogue, Texts, migrate};
+use base::collections::set_of;
 use base::ids::{DocumentId, Hash};
 use base::time::Time;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::ops::Bound;
 use words::Mode;
 
@@ -32,10 +32,10 @@ pub enum Query {
     },
     /// The current texts of one of these files.
     TextsOfFile(String),
-    /// The current texts that were read from some members of such a file. Each member is given as a [part](crate::Reading::part_of).
+    /// The current texts that were read from some members of such a file.
     TextsOfMembers {
         path: String,
-        members: Vec<String>,
+        members: Vec<Member>,
     },
     /// The current texts and tables that were read from a file outside a project, by the digest of its path.
     TextsOfSource(Hash),
@@ -132,23 +132,25 @@ impl Catalogue {
                 let mut versions = self.versions_of(*text);
                 Answer::Texts(if versions.pop() == Some(*text) { versions } else { Vec::new() })
             }
-            Query::TextsOfFile(path) => self.current_texts(self.sources_in_file(path)),
+            Query::TextsOfFile(path) => Answer::Texts(self.current_texts(self.sources_in_file(path))),
             Query::TextsOfMembers { path, members } => {
-                let members: BTreeSet<&str> = members.iter().map(String::as_str).collect();
-                let mut sources = self.sources_in_file(path);
-                sources.retain(|source| {
-                    self.sources[source].place.holders().any(|holder| members.contains(holder))
-                });
-                self.current_texts(sources)
+                let members = set_of(members.iter().copied());
+                let is_inside = |text: &DocumentId| match self.members_of(*text) {
+                    [] => migrate::members_at(self.place_of(*text)).iter().any(|it| members.contains(it)),
+                    recorded => recorded.iter().any(|it| members.contains(it)),
+                };
+                Answer::Texts(
+                    self.current_texts(self.sources_in_file(path)).into_iter().filter(is_inside).collect(),
+                )
             }
-            Query::TextsOfSource(file) => self.current_texts(self.sources_at(&Place::File(*file))),
+            Query::TextsOfSource(file) => {
+                Answer::Texts(self.current_texts(self.sources_at(&Place::File(*file))))
+            }
         }
     }
 
-    fn current_texts(&self, sources: Vec<SourceId>) -> Answer {
-        Answer::Texts(
-            sources.iter().filter_map(|source| self.live_versions(&self.sources[source]).pop()).collect(),
-        )
+    fn current_texts(&self, sources: Vec<SourceId>) -> Vec<DocumentId> {
+        sources.iter().filter_map(|source| self.live_versions(&self.sources[source]).pop()).collect()
     }
 
     fn trash_page(&self, after: Option<(Time, DocumentId)>, texts: &dyn Texts) -> TrashPage {

@@ -75,16 +75,6 @@ impl Place {
             Place::Loose | Place::File(_) | Place::HandIn { .. } => None,
         }
     }
-
-    /// Its part of a project's file, and each part that contains this one, as an archive or a mailbox does.
-    ///
-    /// A part is a path. It leads into an archive, to a message or a row, and after a line break to one of several namesakes.
-    pub(crate) fn holders(&self) -> impl Iterator<Item = &str> {
-        let part = if let Place::Project { part, .. } = self { part.as_str() } else { "" };
-        let steps =
-            ["/", ", message ", ", row ", "\n"].into_iter().flat_map(move |step| part.match_indices(step));
-        steps.map(|(end, _)| &part[..end]).chain([part])
-    }
 }
 
 /// Pupils share computers, so a browser's key alone does not say who hands in.
@@ -133,7 +123,22 @@ pub struct Reading {
     pub options: Hash,
 }
 
+/// A member of a project's file, such as a file in an archive or a message in a mailbox. It stays the same when the file is renamed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Member(u64);
+
+impl Member {
+    pub(crate) fn at(part: &str) -> Member {
+        Member(digest(&part))
+    }
+}
+
 impl Reading {
+    /// The member that the reader calls by this name.
+    pub fn member(&self, name: &str) -> Member {
+        Member::at(self.part_of(name))
+    }
+
     pub(crate) fn mark(&self) -> u64 {
         digest(self)
     }

@@ -1,6 +1,6 @@
 //! How a text is related to others, apart from its versions. The order of fields is part of the snapshot format.
 
-use crate::records::{Place, SourceId};
+use crate::records::{Member, Place, SourceId};
 use crate::{Catalogue, TextsMut};
 use base::ids::DocumentId;
 use rows::labels::Label;
@@ -18,6 +18,8 @@ pub struct Relations {
     pub is_uncompared: bool,
     /// The rows of this table that large deletions have taken, and that its blocks still have. Each set has the stamp of an edit.
     pub deleted_rows: Vec<(u64, RowSet)>,
+    /// The members of a project's file that contain it. It stays in the room while one of them cannot be read.
+    pub members: Vec<Member>,
 }
 
 /// Names a set of equal texts, of which a question uses one.
@@ -88,6 +90,10 @@ impl Catalogue {
 
     pub fn copied_rows(&self, table: DocumentId) -> &[CopiedRows] {
         self.relations.get(&table).map_or(&[], |relations| &relations.copied_rows)
+    }
+
+    pub(crate) fn members_of(&self, text: DocumentId) -> &[Member] {
+        self.relations.get(&text).map_or(&[], |relations| &relations.members)
     }
 
     pub(crate) fn relate(

@@ -8,6 +8,7 @@ pub mod events;
 pub mod extraction;
 mod format;
 mod late_notes;
+mod members;
 pub mod plain;
 pub mod room_archive;
 pub mod share;

@@ -21,6 +21,8 @@ pub struct Extracted {
     pub labels: Option<Bytes>,
     /// Set if the text comes from a room's download.
     pub downloaded: Option<Box<Downloaded>>,
+    /// See [`Metadata::members`].
+    pub members: Vec<String>,
 }
 
 /// What a room knew of a text in its download. See [`DownloadedText`].
@@ -43,6 +45,7 @@ impl Extracted {
             fields_left_out: Vec::new(),
             labels: None,
             downloaded: None,
+            members: Vec::new(),
         }
     }
 
@@ -64,7 +67,7 @@ impl Extracted {
         }
 
         let downloaded = about.downloaded.map(|text| Box::new(Downloaded::of(*text)));
-        Extracted { origin, notes, fields, fields_left_out, labels, downloaded }
+        Extracted { origin, notes, fields, fields_left_out, labels, downloaded, members: about.members }
     }
 }
 

@@ -41,6 +41,14 @@ impl Part {
         self.container != Container::None
     }
 
+    /// Adds its own name to the `enclosing` members, since a single message or table can be refused too.
+    pub fn members(&self, mut enclosing: Vec<String>) -> Vec<String> {
+        if self.is_inner() && !enclosing.contains(&self.name) {
+            enclosing.push(self.name.clone());
+        }
+        enclosing
+    }
+
     /// The digest of its place, given that of its file's path.
     pub(crate) fn source_in(&self, file: Hash) -> Hash {
         match self.container {

@@ -47,6 +47,8 @@ pub struct StoredFile {
     pub versions: Option<OtherVersions>,
     /// The number of texts that have gone to the trash.
     pub trashed: usize,
+    /// For each text or table inside the file, the names of the members that contain it.
+    members: Vec<(DocumentId, Vec<String>)>,
 }
 
 #[derive(Debug)]
@@ -59,18 +61,24 @@ pub struct StoredText {
 }
 
 /// A text, with what its commit has done.
-struct Taken(StoredText, Report);
+struct Taken {
+    text: StoredText,
+    report: Report,
+    members: Vec<String>,
+}
 
 /// A text that was stored, or else its name and the reason.
 type Outcome = Result<Taken, (String, Unplaced)>;
 
 impl Taken {
-    fn new(placed: Placed, read: Option<Extracted>) -> Taken {
+    fn new(placed: Placed, part: &Part, read: Option<Extracted>) -> Taken {
         let is_unchanged = placed.is_unchanged();
         let Placed { document, fields, report } = placed;
         let mut text = StoredText { document: *document, notes: Vec::new(), fields, is_unchanged };
 
+        let mut members = Vec::new();
         if let Some(read) = read {
+            members = part.members(read.members);
             text.notes = read.notes;
             if !read.fields_left_out.is_empty() {
                 let names = some_of(read.fields_left_out.iter().map(String::as_str));
@@ -79,7 +87,7 @@ impl Taken {
             text.document.origin = Some(read.origin);
         }
         text.notes.extend(api::notes_on_fields(&report.guessed_fields, &report.fields_left_behind));
-        Taken(text, *report)
+        Taken { text, report: *report, members }
     }
 }
 
@@ -99,13 +107,20 @@ impl StoredFile {
         }
     }
 
+    fn note_members(&mut self, text: DocumentId, members: Vec<String>) {
+        if !members.is_empty() {
+            self.members.push((text, members));
+        }
+    }
+
     fn push(&mut self, outcome: Outcome) {
-        let Taken(text, report) = match outcome {
+        let Taken { text, report, members } = match outcome {
             Ok(taken) => taken,
             Err((_, Unplaced::InDoubt(doubt))) => return self.doubts.push(doubt),
             Err((name, Unplaced::Withdrawn)) => return self.refused.push((name, withdrawn())),
         };
 
+        self.note_members(text.document.id, members);
         self.texts.push(text);
         self.trashed += report.trashed;
         if let Some(versions) = &mut self.versions {
@@ -127,7 +142,9 @@ impl NodeHandle {
         let placed = self.store_text(file.name.clone(), file.retention, id, content, about).await?;
 
         let mut taken = StoredFile::new(&file.placing);
-        taken.push(placed.map(|placed| Taken::new(placed, None)).map_err(|why| (file.name.clone(), why)));
+        taken.push(
+            placed.map(|placed| Taken::new(placed, &part, None)).map_err(|why| (file.name.clone(), why)),
+        );
         if let Some((_, why)) = taken.refused.pop() {
             return Err(why.into());
         }
@@ -199,9 +216,15 @@ impl NodeHandle {
         let Target::Project(reading) = &file.placing.target else { return Ok(()) };
         let rights = file.placing.rights;
 
+        for texts in taken.members.chunks(BATCH_MAX) {
+            let members = |names: &[String]| names.iter().map(|name| reading.member(name)).collect();
+            let records = texts.iter().map(|(text, names)| (*text, members(names))).collect();
+            self.edit(Edit::RecordMembers(records), rights).await?;
+        }
+
         // A damaged member of an archive keeps its text or its table.
         if !taken.refused.is_empty() {
-            let members = taken.refused.iter().map(|(name, _)| reading.part_of(name).to_owned()).collect();
+            let members = taken.refused.iter().map(|(name, _)| reading.member(name)).collect();
             let query = Query::TextsOfMembers { path: reading.path.clone(), members };
             let Answer::Texts(texts) = self.read_catalogue(query).await? else {
                 return Err(unexpected_reply());
@@ -377,9 +400,11 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
             || about.get().map_or_else(|| file.about_unread(&part), |read| file.about(&part, Some(read)));
         match self.node.store_text(part.name.clone(), file.retention, (self.id)(number), text, describe).await
         {
-            Ok(Ok(placed)) => self
-                .taken
-                .push(Ok(Taken::new(placed, Some(about.into_inner().ok_or_else(unexpected_reply)?)))),
+            Ok(Ok(placed)) => self.taken.push(Ok(Taken::new(
+                placed,
+                &part,
+                Some(about.into_inner().ok_or_else(unexpected_reply)?),
+            ))),
             Ok(Err(why)) => self.taken.push(Err((part.name, why))),
             Err(End::InDoubt(doubt)) => self.taken.doubts.push(doubt),
             Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
@@ -400,7 +425,8 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
 
         let pattern = self.file.name_fields.as_ref();
         match long_work::run_async(self.node.import(table, pattern, first, &mut self.events)).await {
-            Ok(table) => {
+            Ok((table, members)) => {
+                self.taken.note_members(table.table, part.members(members));
                 self.groups.arrived.push(table.table);
                 self.taken.trashed += table.trashed;
                 self.taken.versions.iter_mut().for_each(|versions| versions.append(table.versions.clone()));
@@ -423,7 +449,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
             let placed = node
                 .store_text(part.name.clone(), file.retention, id, text, || file.about(&part, Some(&read)))
                 .await?;
-            Ok(placed.map(|placed| Taken::new(placed, Some(read))).map_err(|why| (part.name, why)))
+            Ok(placed.map(|placed| Taken::new(placed, &part, Some(read))).map_err(|why| (part.name, why)))
         }));
     }
 }

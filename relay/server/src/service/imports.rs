@@ -81,13 +81,15 @@ impl Groups {
 
 impl NodeHandle {
     /// Stores the table that begins with the `first` rows. The `pattern` reads fields from their names.
+    ///
+    /// Also returns its [members](uploads::Extracted::members).
     pub(super) async fn import(
         &self,
         table: NewTable,
         pattern: Option<&NamePattern>,
         first: Rows,
         events: &mut mpsc::Receiver<Event>,
-    ) -> Result<Imported, End> {
+    ) -> Result<(Imported, Vec<String>), End> {
         let name = table.name.clone();
         let mut import = Import::begin(self.clone(), self.columns(), table).await?;
         let mut next = Some(Event::Rows(first));
@@ -108,7 +110,7 @@ impl NodeHandle {
                         return Err(End::Refused(name, withdrawn()));
                     }
                     imported.notes.splice(..0, read.notes);
-                    return Ok(imported);
+                    return Ok((imported, read.members));
                 }
                 Some(Event::Refused { name, why }) => return Err(End::Refused(name, why)),
                 Some(Event::Failed(why)) => return Err(End::Failed(why)),

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
+use testkit::archive::tar;
 use testkit::cluster::TIMEOUT;
 use testkit::{Process, until};
 
@@ -171,6 +172,22 @@ async fn versions_and_corrected_fields_outlast_renames_damage_and_a_start_withou
     let _again = notes.open().await;
     let words = notes.json(&["words", "--room=notes"]).await.unwrap();
     assert_eq!(words["words"][0]["word"], "first");
+}
+
+#[tokio::test]
+async fn a_damaged_member_keeps_its_own_texts_and_no_others() {
+    let user = User::new();
+    let notes = Folder { user: &user, name: "notes" };
+    let pack = |members: &[(&str, &[u8])]| fs::write(notes.path("all.tar"), tar(members)).unwrap();
+    let inner = tar(&[("a.txt", b"ants"), ("b.txt", b"bees")]);
+    pack(&[("old.tar", &inner), ("old.tar, message 1", b"only named like a part of it"), ("c.txt", b"cats")]);
+    let _process = notes.open().await;
+
+    let texts =
+        |names: &[&str]| names.iter().map(|name| json!([format!("notes/all.tar/{name}"), {}])).collect();
+    notes.see_texts(texts(&["c.txt", "old.tar, message 1", "old.tar/a.txt", "old.tar/b.txt"])).await;
+    pack(&[("old.tar", b"\0\x01\0\0\x02\0\0\0\x03"), ("d.txt", b"dogs")]);
+    notes.see_texts(texts(&["d.txt", "old.tar/a.txt", "old.tar/b.txt"])).await;
 }
 
 #[tokio::test]

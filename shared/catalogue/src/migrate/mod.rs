@@ -10,7 +10,7 @@ pub use identities::{Comparison, Findings};
 pub use reserved::{HAND_IN, IMPORTING, REPLACED_BY, TABLE, is_derived, is_named_after_field, is_own_field};
 
 use crate::fields::{is_same_name, named};
-use crate::records::{File, Place, Pupil, Reading, Round, RoundState};
+use crate::records::{File, Member, Place, Pupil, Reading, Round, RoundState};
 use crate::{BATCH_MAX, Catalogue, FOLDER, ROUND, Text, Texts, TextsMut};
 use base::ids::DocumentId;
 use reserved::has_table;
@@ -33,6 +33,15 @@ pub enum Conversion {
 pub(crate) fn part_of<'a>(text: &Text<'a>, reading: &Reading, texts_of_file: usize) -> &'a str {
     let is_renamed = !text.name.starts_with(&reading.path);
     if texts_of_file == 1 && is_renamed { "" } else { reading.part_of(text.name) }
+}
+
+/// The members that may contain a text for which none were recorded, as in releases up to 0.5.0. The next reading of its file records them.
+///
+/// Its part leads into an archive, to a message or a row, and after a line break to one of several namesakes.
+pub(crate) fn members_at(place: &Place) -> Vec<Member> {
+    let Place::Project { part, .. } = place else { return Vec::new() };
+    let steps = ["/", ", message ", ", row ", "\n"].into_iter().flat_map(|step| part.match_indices(step));
+    steps.map(|(end, _)| &part[..end]).chain([part.as_str()]).map(Member::at).collect()
 }
 
 impl Catalogue {

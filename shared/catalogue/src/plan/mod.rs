@@ -133,6 +133,7 @@ impl<'a> Planner<'a> {
             }
             Edit::ReturnFiles(paths) => self.steps.extend(paths.iter().cloned().map(Step::FileReturned)),
             Edit::Adopt { reading, texts } => self.adopt(reading, texts),
+            Edit::RecordMembers(texts) => self.record_members(texts),
             Edit::FinishFile(reading) => self.push_removal(Step::FileRead(reading.clone()))?,
             Edit::Answer { doubt, decision } => self.answer(*doubt, *decision)?,
             Edit::DismissMissing => self.dismiss_missing(),

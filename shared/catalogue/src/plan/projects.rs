@@ -3,7 +3,7 @@
 use super::{Candidate, Planner};
 use crate::commit::Lookup;
 use crate::fields::Inheritance;
-use crate::records::{Folder, Place, Reading, Why};
+use crate::records::{Folder, Member, Place, Reading, Why};
 use crate::texts::digest;
 use crate::withdrawal::digest_of_text;
 use crate::{Container, EARLIER_VERSIONS_MAX, Move, Origin, Refusal, Step, Text, migrate};
@@ -184,6 +184,15 @@ impl<'a> Planner<'a> {
             let mut earlier = self.catalogue.versions_of(*id);
             earlier.pop();
             self.trim(&earlier);
+        }
+    }
+
+    /// Texts that no longer exist are skipped.
+    pub(super) fn record_members(&mut self, texts: &[(DocumentId, Vec<Member>)]) {
+        for (text, members) in texts {
+            if self.catalogue.members_of(*text) != members && self.text(*text).is_some() {
+                self.steps.push(Step::InMembers { text: *text, members: members.clone() });
+            }
         }
     }
 }

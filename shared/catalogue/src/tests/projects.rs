@@ -172,23 +172,42 @@ fn namesakes_in_an_archive_keep_their_fields_when_one_of_them_goes() {
     }
 }
 
-#[test]
-fn the_texts_of_a_member_are_known_by_their_places_and_not_by_their_names() {
+/// A project with one archive, whose texts have their parts as words.
+fn archive(parts: &[&str]) -> (Room, Reading) {
     let mut room = Room::new();
     let reading = Reading { path: "all.zip".to_owned(), content: Hash::of(b""), options: Hash::of(b"") };
-    for part in ["/a.txt", "/a.txt.old", "/a.txt, copy", "/b.zip/c.txt", "/d.mbox, message 1"] {
-        let placement = Placement::Project { reading: reading.clone(), part: part.to_owned() };
+    for part in parts {
+        let placement = Placement::Project { reading: reading.clone(), part: (*part).to_owned() };
         room.upload("renamed", part, placement, Fields::new());
     }
+    (room, reading)
+}
 
+fn texts_of_member(room: &Room, reading: &Reading, member: &str) -> Answer {
+    let query = Query::TextsOfMembers { path: reading.path.clone(), members: vec![reading.member(member)] };
+    room.catalogue.answer(&query, &room.shelf)
+}
+
+#[test]
+fn the_texts_of_a_member_are_known_by_their_records_and_not_by_their_names() {
+    let (message, lookalike) = ("/d, message 1", "/d, message 2");
+    let (mut room, reading) = archive(&[message, lookalike]);
+    let [message, lookalike] = [message, lookalike].map(|part| text_of_words(&room, part));
+
+    let records = [(message, "all.zip/d"), (lookalike, "all.zip/d, message 2")];
+    room.edit(Edit::RecordMembers(records.map(|(text, name)| (text, vec![reading.member(name)])).into()))
+        .unwrap();
+    assert_eq!(texts_of_member(&room, &reading, "all.zip/d"), Answer::Texts(vec![message]));
+}
+
+#[test]
+fn the_texts_of_an_earlier_release_are_found_in_their_members() {
+    let (room, reading) =
+        archive(&["/a.txt", "/a.txt.old", "/a.txt, copy", "/b.zip/c.txt", "/d.mbox, message 1"]);
     for (member, part) in
         [("/a.txt", "/a.txt"), ("/b.zip", "/b.zip/c.txt"), ("/d.mbox", "/d.mbox, message 1")]
     {
-        let query = Query::TextsOfMembers { path: reading.path.clone(), members: vec![member.to_owned()] };
-        assert_eq!(
-            room.catalogue.answer(&query, &room.shelf),
-            Answer::Texts(vec![text_of_words(&room, part)])
-        );
+        assert_eq!(texts_of_member(&room, &reading, member), Answer::Texts(vec![text_of_words(&room, part)]));
     }
 }
 

@@ -6,6 +6,7 @@ mod unsupported;
 
 use crate::detection::clutter::{self, SavedPages, is_system_file};
 use crate::detection::late_notes::LateNotes;
+use crate::detection::members::InMember;
 use crate::input::source::Seekable;
 use crate::input::unpack::{ExactLength, load};
 use crate::input::{Kind, Refusal, Remark, TextSink as _, has_extension};
@@ -102,7 +103,7 @@ impl Reader<'_> {
             for (at, inner) in entries.into_iter().filter(|(_, inner)| is_wanted(inner)) {
                 let full = format!("{name}/{inner}");
                 let read = package.open_at(at).and_then(|mut file| {
-                    reader.read(&full, &mut file)?;
+                    reader.member(&full, &mut file)?;
                     // The checksum is verified at the end, and some readers stop before it.
                     Ok(std::io::copy(&mut file, &mut std::io::sink()).map(drop)?)
                 });
@@ -151,11 +152,22 @@ impl Reader<'_> {
                 hard_links += 1;
             } else if kind.is_file() {
                 pages.add(inner);
-                let read = self.read(&full, &mut ExactLength { missing: entry.size(), source: entry });
+                let read = self.member(&full, &mut ExactLength { missing: entry.size(), source: entry });
                 self.finish_entry(&full, read)?;
             }
         }
         Ok((hard_links > 0).then_some(Remark::HardLinks { count: hard_links }))
+    }
+
+    /// Reads one member of an archive.
+    fn member(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
+        let Reader { request, budget, depth, permit, texts } = self;
+        let texts = &mut InMember { texts: *texts, member: name };
+        let mut reader =
+            Reader { request, texts, budget: budget.clone(), depth: *depth, permit: permit.take() };
+        let read = reader.read(name, file);
+        *permit = reader.permit;
+        read
     }
 
     /// Gives the warning that `read` returns to the last of its texts.

@@ -149,10 +149,10 @@ impl Reader<'_> {
             word_rules: entry.word_rules,
         }));
         Ok(self.texts.end(Metadata {
-            encoding: None,
             notes,
             fields: entry.fields.into_iter().collect(),
             downloaded,
+            ..Metadata::default()
         })?)
     }
 

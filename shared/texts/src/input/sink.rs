@@ -70,6 +70,8 @@ pub struct Metadata {
     pub fields: Vec<(String, String)>,
     /// Set if the text comes from a room's download.
     pub downloaded: Option<Box<DownloadedText>>,
+    /// The members of archives in which it was found, innermost first. [`TextSink::refused`] would give them these names.
+    pub members: Vec<String>,
 }
 
 /// What a room knew of a text besides its name and its fields.

@@ -72,7 +72,7 @@ impl Reader<'_> {
             encoding,
             notes: note.into_iter().chain(unused).collect(),
             fields: content.fields,
-            downloaded: None,
+            ..Metadata::default()
         })?)
     }
 }

@@ -186,7 +186,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         out.flush()?;
         let fields = out.fields;
         notes.extend(unused.into_iter().chain(request.unused_encoding(self.encoding)));
-        Ok(texts.end(Metadata { encoding: self.encoding.get(), notes, fields, downloaded: None })?)
+        Ok(texts.end(Metadata { encoding: self.encoding.get(), notes, fields, ..Metadata::default() })?)
     }
 
     /// Reads a table. Fails if it lacks the wanted column.
