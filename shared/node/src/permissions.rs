@@ -74,9 +74,10 @@ fn check_ownership(env: &Env, from: NodeId, command: &Command) -> Result<(), Rej
 
 /// Checks that a contributor has the bytes of each block that it names, unless the block is in the table that it changes.
 fn check_possession(machine: &StateMachine, command: &Command, proofs: &Proofs) -> Result<(), Rejection> {
+    // Only the owner of an existing table has been checked.
     let version = match command {
         Command::Commit { uploaded: Some(uploaded), .. } if let Uploaded::Table(_, version) = &**uploaded => {
-            Some(version)
+            Some(version).filter(|version| version.earlier.is_some())
         }
         _ => None,
     };
