@@ -191,7 +191,9 @@ impl Question for Changes {
 
         // The words of much repeated posts would take the places of all other candidates.
         let placed: Vec<&[usize]> = steps.iter().map(|(_, texts)| texts.as_slice()).collect();
-        let mut originals = copies::leave_out(&items, &placed, true);
+        let step_of = copies::leave_out(&items, &placed, true);
+        let mut originals: Vec<Vec<usize>> = placed.iter().map(|texts| texts.to_vec()).collect();
+        originals.iter_mut().for_each(|texts| texts.retain(|text| step_of[*text] != NONE));
         let candidates = candidates::find(corpus, &items, tables, &originals, &options.hidden)?;
         let mut list = ChangeList {
             mode: corpus.mode(),
@@ -212,8 +214,9 @@ impl Question for Changes {
             let figures = Figures::new(&steps, &tally);
             list.texts = figures.sizes.iter().map(|step| step.texts).sum();
 
-            originals.iter_mut().for_each(|texts| texts.retain(|text| tally.words[*text] > 0));
-            let timeline = Timeline::new(Strata::new(&originals, tally.words.clone()));
+            let with_words =
+                step_of.iter().zip(&tally.words).map(|(step, words)| if *words > 0 { *step } else { NONE });
+            let timeline = Timeline::new(Strata::new(steps.len(), with_words.collect(), tally.words.clone()));
 
             for (word, hits) in words.into_iter().zip(&tally.hits) {
                 corpus.budget().checkpoint()?;

@@ -23,8 +23,8 @@ struct Placed {
     text: usize,
 }
 
-/// Takes the indexes of each step's texts, and returns those that count as evidence.
-pub fn leave_out(items: &Items<'_>, steps: &[&[usize]], is_ordered: bool) -> Vec<Vec<usize>> {
+/// Takes the indexes of each step's texts, and returns the step of each text, or [`NONE`] if it is no evidence.
+pub fn leave_out(items: &Items<'_>, steps: &[&[usize]], is_ordered: bool) -> Vec<u32> {
     let mut step_of = vec![NONE; items.len()];
     let mut before = vec![0];
     for (step, texts) in steps.iter().enumerate() {
@@ -46,10 +46,7 @@ pub fn leave_out(items: &Items<'_>, steps: &[&[usize]], is_ordered: bool) -> Vec
         let kept = equal[equal.partition_point(|copy| copy.step < step)];
         equal.iter().filter(|copy| **copy != kept).for_each(|copy| step_of[copy.text] = NONE);
     }
-
-    let mut originals: Vec<Vec<usize>> = steps.iter().map(|texts| texts.to_vec()).collect();
-    originals.iter_mut().for_each(|texts| texts.retain(|text| step_of[*text] != NONE));
-    originals
+    step_of
 }
 
 /// The texts whose digests share a slot with another. Sorting all texts would take longer than searching them.

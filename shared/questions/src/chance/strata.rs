@@ -3,6 +3,7 @@
 //! A longer text is more likely to have any word, and its rate varies less. So texts are only compared with those of a similar length, or
 //! every word would rise when reviews get longer. The scores make up for the differences that remain.
 
+use crate::row_groups::NONE;
 use base::rng::Rng;
 use std::ops::RangeInclusive;
 
@@ -40,8 +41,8 @@ pub struct Strata {
     pub before: Vec<usize>,
     /// The number of words in each text, by its index.
     lengths: Vec<u64>,
-    /// The step and the stratum of each text that is evidence.
-    places: Vec<Option<(u32, u8)>>,
+    /// The step of each text, or [`NONE`] if it is no evidence.
+    step_of: Vec<u32>,
     words: u64,
 }
 
@@ -61,31 +62,34 @@ pub struct Score {
 }
 
 impl Strata {
-    /// `steps` has the indexes of the texts that are evidence.
-    pub fn new(steps: &[Vec<usize>], lengths: Vec<u64>) -> Strata {
-        let shortest = shortest_lengths(steps, &lengths);
-        let empty = |shortest: &u64| Stratum { texts: 0, cells: Vec::new(), shortest: *shortest };
-        let mut each: Vec<Stratum> = shortest.iter().map(empty).collect();
+    /// A step's texts are scattered, so this goes through them in the order of their indexes.
+    pub fn new(steps: usize, step_of: Vec<u32>, lengths: Vec<u64>) -> Strata {
+        let evidence = || step_of.iter().zip(&lengths).filter(|(step, _)| **step != NONE);
+        let shortest = shortest_lengths(evidence().map(|(_, length)| *length));
 
-        let mut places = vec![None; lengths.len()];
-        let mut before = vec![0];
+        let mut counts = vec![vec![0_u32; steps]; shortest.len()];
         let mut words = 0;
-        for (step, texts) in steps.iter().enumerate() {
-            for text in texts {
-                let number = shortest.partition_point(|length| *length <= lengths[*text]) - 1;
-                places[*text] = Some((step as u32, number as u8));
-                words += lengths[*text];
-
-                let stratum = &mut each[number];
-                stratum.texts += 1;
-                match stratum.cells.last_mut() {
-                    Some((last, texts)) if *last == step => *texts += 1,
-                    _ => stratum.cells.push((step, 1)),
-                }
-            }
-            before.push(before[step] + texts.len());
+        for (step, length) in evidence() {
+            counts[shortest.partition_point(|least| least <= length) - 1][*step as usize] += 1;
+            words += length;
         }
-        Strata { each, before, lengths, places, words }
+
+        let mut before = vec![0];
+        for step in 0..steps {
+            before.push(before[step] + counts.iter().map(|own| own[step] as usize).sum::<usize>());
+        }
+        let each = shortest.into_iter().zip(&counts).map(|(shortest, own)| Stratum::new(shortest, own));
+        Strata { each: each.collect(), before, lengths, step_of, words }
+    }
+
+    /// Takes the indexes of each step's texts.
+    #[cfg(test)]
+    pub fn of_steps(steps: &[Vec<usize>], lengths: Vec<u64>) -> Strata {
+        let mut step_of = vec![NONE; lengths.len()];
+        for (step, texts) in (0..).zip(steps) {
+            texts.iter().for_each(|text| step_of[*text] = step);
+        }
+        Strata::new(steps.len(), step_of, lengths)
     }
 
     pub fn steps(&self) -> usize {
@@ -102,7 +106,7 @@ impl Strata {
     /// mean score does not depend on a text's length. No score exceeds 1, so a burst in one text proves nothing.
     pub fn scores(&self, hits: &[(usize, u64)], test: Test) -> Vec<Vec<Score>> {
         let mut hits = hits.to_vec();
-        hits.retain(|(text, hits)| *hits > 0 && self.lengths[*text] > 0 && self.places[*text].is_some());
+        hits.retain(|(text, hits)| *hits > 0 && self.lengths[*text] > 0 && self.step_of[*text] != NONE);
         let rate = self.usual_rate(&hits);
         let share = if test == Test::Permutations { PERMUTED_SAMPLE_SHARE } else { 1.0 };
 
@@ -115,9 +119,9 @@ impl Strata {
 
         let mut scores = vec![Vec::new(); self.each.len()];
         for (text, mut hits) in hits {
-            let Some((step, stratum)) = self.places[text] else { continue };
-            let shortest = self.each[usize::from(stratum)].shortest;
             let mut length = self.lengths[text];
+            let stratum = self.each.partition_point(|stratum| stratum.shortest <= length) - 1;
+            let shortest = self.each[stratum].shortest;
             if is_cut && length > shortest {
                 hits = hits_after_cut(hits, length, shortest, &mut rng);
                 length = shortest;
@@ -128,7 +132,7 @@ impl Strata {
             let missed = (1.0 - sample / length as f64).powi(hits.try_into().unwrap_or(i32::MAX));
             let value = ((1.0 - missed) * SCORE_STEPS).round() / SCORE_STEPS;
             if hits > 0 {
-                scores[usize::from(stratum)].push(Score { step: step as usize, value });
+                scores[stratum].push(Score { step: self.step_of[text] as usize, value });
             }
         }
 
@@ -167,6 +171,13 @@ impl Strata {
 }
 
 impl Stratum {
+    /// `counts` has the number of its texts in each step.
+    fn new(shortest: u64, counts: &[u32]) -> Stratum {
+        let counts = counts.iter().map(|texts| *texts as usize);
+        let cells = counts.clone().enumerate().filter(|(_, texts)| *texts > 0).collect();
+        Stratum { texts: counts.sum(), cells, shortest }
+    }
+
     pub fn mean(&self, scores: &[Score]) -> f64 {
         scores.iter().map(|score| score.value).sum::<f64>() / self.texts as f64
     }
@@ -182,11 +193,13 @@ fn hits_after_cut(hits: u64, length: u64, kept: u64, rng: &mut Rng) -> u64 {
 }
 
 /// The length at which each stratum begins.
-fn shortest_lengths(steps: &[Vec<usize>], lengths: &[u64]) -> Vec<u64> {
+fn shortest_lengths(lengths: impl Iterator<Item = u64>) -> Vec<u64> {
     let mut is_present = vec![false; TABULATED_LENGTHS];
     let mut long = Vec::new();
-    for text in steps.iter().flatten() {
-        match lengths[*text] {
+    let mut texts = 0_usize;
+    for length in lengths {
+        texts += 1;
+        match length {
             length if length < TABULATED_LENGTHS as u64 => is_present[length as usize] = true,
             length => long.push(length),
         }
@@ -194,7 +207,6 @@ fn shortest_lengths(steps: &[Vec<usize>], lengths: &[u64]) -> Vec<u64> {
     long.sort_unstable();
     let short = (0..).zip(is_present).filter_map(|(length, is_present)| is_present.then_some(length));
 
-    let texts: usize = steps.iter().map(Vec::len).sum();
     let ratio = (1.0 + RATIO_SCALE / (texts as f64).sqrt()).clamp(*RATIOS.start(), *RATIOS.end());
     let mut shortest: Vec<u64> = Vec::new();
     for length in short.chain(long) {

@@ -21,7 +21,7 @@ fn timeline(steps: usize, words: Vec<u64>) -> Timeline {
     let texts = words.len() / steps;
     let steps: Vec<Vec<usize>> =
         (0..steps).map(|step| (step * texts..(step + 1) * texts).collect()).collect();
-    Timeline::new(Strata::new(&steps, words))
+    Timeline::new(Strata::of_steps(&steps, words))
 }
 
 fn chance(rng: &mut Rng, per_thousand: u64) -> u64 {

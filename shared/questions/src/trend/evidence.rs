@@ -5,7 +5,7 @@ use super::permutation::{self, Effect};
 use crate::chance::copies;
 use crate::chance::strata::Strata;
 use crate::frequencies::Tally;
-use crate::row_groups::{self, Item, Items, Task};
+use crate::row_groups::{self, Item, Items, NONE, Task};
 use crate::{Corpus, parts};
 use measures::Part;
 use std::borrow::Cow;
@@ -14,8 +14,9 @@ use std::collections::BTreeMap;
 pub struct Evidence<'a> {
     all: &'a Tally<'a>,
     is_ordered: bool,
-    /// The indexes of the texts that count in each step.
-    steps: Vec<Vec<usize>>,
+    steps: usize,
+    /// The step of each text, or [`NONE`] if it does not count.
+    step_of: Vec<u32>,
     /// The parts that count with an earlier part of their text, each with the index of that.
     joined: BTreeMap<usize, usize>,
     /// For mentions: the texts regardless of their lengths.
@@ -27,10 +28,12 @@ pub struct Evidence<'a> {
 impl<'a> Evidence<'a> {
     /// `compared` has the indexes of the texts in each step or group.
     pub fn new(all: &'a Tally<'a>, compared: &[&[usize]], is_ordered: bool, unit: Unit) -> Evidence<'a> {
-        let mut steps = copies::leave_out(&all.items, compared, is_ordered);
-        let joined = join_parts(&all.items, &mut steps);
+        let mut step_of = copies::leave_out(&all.items, compared, is_ordered);
+        let joined = join_parts(&all.items, compared, &mut step_of);
 
-        let mut evidence = Evidence { all, is_ordered, steps, joined, unmeasured: None, measured: None };
+        let steps = compared.len();
+        let mut evidence =
+            Evidence { all, is_ordered, steps, step_of, joined, unmeasured: None, measured: None };
         if unit == Unit::Texts {
             evidence.unmeasured = Some(evidence.stratify(vec![1; all.items.len()]));
         }
@@ -82,7 +85,7 @@ impl<'a> Evidence<'a> {
         for (part, first) in &self.joined {
             lengths[*first] += lengths[*part];
         }
-        Strata::new(&self.steps, lengths)
+        Strata::new(self.steps, self.step_of.clone(), lengths)
     }
 
     /// Adds up the hits of the parts that count as one text.
@@ -99,7 +102,7 @@ impl<'a> Evidence<'a> {
 }
 
 /// The chapters of a novel are not independent, so the first in each step stands for the others. Returns those, each with the first.
-fn join_parts(items: &Items<'_>, steps: &mut [Vec<usize>]) -> BTreeMap<usize, usize> {
+fn join_parts(items: &Items<'_>, steps: &[&[usize]], step_of: &mut [u32]) -> BTreeMap<usize, usize> {
     let mut joined = BTreeMap::new();
     if items.texts.iter().all(|text| parts::locate(&text.id).is_none()) {
         return joined;
@@ -110,13 +113,13 @@ fn join_parts(items: &Items<'_>, steps: &mut [Vec<usize>]) -> BTreeMap<usize, us
         Item::Row(_) => None,
     };
     for texts in steps {
-        texts.dedup_by(|part, first| {
-            let is_same_text = whole(*part).is_some() && whole(*part) == whole(*first);
-            if is_same_text {
-                joined.insert(*part, *first);
+        let counted: Vec<usize> = texts.iter().copied().filter(|text| step_of[*text] != NONE).collect();
+        for parts in counted.chunk_by(|one, next| whole(*one).is_some() && whole(*one) == whole(*next)) {
+            for part in &parts[1..] {
+                joined.insert(*part, parts[0]);
+                step_of[*part] = NONE;
             }
-            is_same_text
-        });
+        }
     }
     joined
 }

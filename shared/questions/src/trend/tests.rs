@@ -96,7 +96,7 @@ fn is_claimed(rng: &mut Rng, [steps, texts]: [usize; 2], chance: impl Fn(u64) ->
         hits.push((text, 1));
         shown[text / texts].hits += 1;
     }
-    let strata = Strata::new(&indexes, vec![1; steps * texts]);
+    let strata = Strata::of_steps(&indexes, vec![1; steps * texts]);
     permutation::test(&strata, &hits, &shown, true, &Unlimited).unwrap().is_some()
 }
 
@@ -118,7 +118,7 @@ fn pieces_are_used_only_if_the_steps_span_many() {
         let texts = 20_000 / steps;
         let indexes: Vec<Vec<usize>> =
             (0..steps).map(|step| (step * texts..(step + 1) * texts).collect()).collect();
-        let strata = Strata::new(&indexes, vec![1; 20_000]);
+        let strata = Strata::of_steps(&indexes, vec![1; 20_000]);
         let scores =
             strata.scores(&(0..20_000).map(|text| (text, 1)).collect::<Vec<_>>(), Test::Permutations);
         matches!(deck::decks(&strata, &scores, &mut Rng::from_u64(1))[..], [deck::Deck::Pieces { .. }])
