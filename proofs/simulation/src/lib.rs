@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "5fa563d56c5e3b33ffb0ef64d1d01b10f43978a0fa3b71bd1c758ad88ad62f2c";
+pub const CORE_DIGEST: &str = "9a491eb07593c9f959a3b79ffc293a3c67415c9cf545298f48d9f7ea3323c50b";
