@@ -8,9 +8,13 @@ fn sources(folder: &Path, layer: &str) -> Vec<(PathBuf, String)> {
     let mut sources = Vec::new();
     let mut pending = vec![folder.join(layer), folder.join(layer).with_extension("rs")];
     while let Some(path) = pending.pop() {
+        if path.file_stem().is_some_and(|name| name == "tests") {
+            continue;
+        }
+
         if path.is_dir() {
             pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
-        } else if path.exists() && !path.ends_with("tests.rs") {
+        } else if path.exists() {
             let source = std::fs::read_to_string(&path).unwrap();
             let lines = source.lines().take_while(|line| !line.ends_with("mod tests {"));
             let code = lines.filter(|line| !line.trim_start().starts_with("//")).collect();
