@@ -196,7 +196,8 @@ fn is_free(
     returns: bool,
 ) -> bool {
     let is_voter = env.membership.is_voter(env.me) || env.settled.is_voter(env.me);
-    let Some(leader) = env.leader else { return false };
+    // Only Raft knows yet that this input has made it step down. Its successor still needs its vote, and perhaps its relay.
+    let Some(leader) = status.leader else { return false };
     if leader != env.me {
         return returns || !is_voter || released_by == Some(leader);
     }

@@ -260,6 +260,14 @@ fn a_cluster_that_is_stopped_as_a_whole_keeps_its_voters() {
 }
 
 #[test]
+fn a_leader_that_is_restarted_stays_until_its_successor_is_elected() {
+    let (mut cluster, _) = Cluster::of_servers(327, 3);
+    let leader = cluster.leader().expect("a leader");
+    assert_eq!(cluster.ask(leader, Request::Leave { returns: true }), Ok(Reply::Done));
+    assert!(cluster.status(leader).leader.is_some_and(|successor| successor != leader));
+}
+
+#[test]
 fn the_only_voter_keeps_its_vote_while_it_is_restarted() {
     let mut cluster = Cluster::new(325);
     let servers = [(); 2].map(|()| cluster.start(Kind::Server));
