@@ -320,9 +320,7 @@ impl Catalogue {
             Step::CopiedRows { table, rows } => {
                 self.relate(table, texts, &|relations| relations.copied_rows.clone_from(&rows));
             }
-            Step::InMembers { text, members } => {
-                self.change_relations(text, &|relations| relations.members.clone_from(&members));
-            }
+            Step::InMembers { text, members } => self.set_members(text, &members),
             Step::TrashRows(_) => trash(self, Why::LeftFile),
             Step::Compared(found) => self.record_comparisons(&found, texts),
             Step::Hold(missing) => self.hold(missing),

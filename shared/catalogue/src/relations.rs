@@ -96,6 +96,10 @@ impl Catalogue {
         self.relations.get(&text).map_or(&[], |relations| &relations.members)
     }
 
+    pub(crate) fn set_members(&mut self, text: DocumentId, members: &[Member]) {
+        self.change_relations(text, &|relations| relations.members = members.to_vec());
+    }
+
     pub(crate) fn relate(
         &mut self,
         text: DocumentId,
