@@ -15,8 +15,11 @@ use raft::Message;
 
 /// Checks that `from` may ask for this.
 pub(super) fn check(env: &Env, from: NodeId, ask: &Ask) -> Result<(), Rejection> {
+    if manages(env, from) {
+        return Ok(());
+    }
+
     let (command, proofs) = match ask {
-        _ if manages(env, from) => return Ok(()),
         Ask::ReadIndex => return Ok(()),
         Ask::Apply(command) => (command, &Proofs::default()),
         Ask::ApplyProven(command, proofs) => (command, proofs),
@@ -75,11 +78,13 @@ fn check_ownership(env: &Env, from: NodeId, command: &Command) -> Result<(), Rej
 /// Checks that a contributor has the bytes of each block that it names, unless the block is in the table that it changes.
 fn check_possession(machine: &StateMachine, command: &Command, proofs: &Proofs) -> Result<(), Rejection> {
     // Only the owner of an existing table has been checked.
-    let version = match command {
-        Command::Commit { uploaded: Some(uploaded), .. } if let Uploaded::Table(_, version) = &**uploaded => {
-            Some(version).filter(|version| version.earlier.is_some())
-        }
-        _ => None,
+    let version = if let Command::Commit { uploaded: Some(uploaded), .. } = command
+        && let Uploaded::Table(_, version) = &**uploaded
+        && version.earlier.is_some()
+    {
+        Some(version)
+    } else {
+        None
     };
     let current = version.and_then(|version| machine.table(version.table)).map(|(_, manifest)| manifest);
     let kept = set_of(current.iter().flat_map(|manifest| &manifest.blocks).map(|block| block.hash));

@@ -160,7 +160,7 @@ fn a_contributor_cannot_make_private_blocks_a_text_of_its_own() {
         assert!(!is_added(&mut cluster, block, Proof::of(block.hash.as_bytes())));
     }
 
-    // A member that was offline may still have a deleted block, however late it is and whoever leads.
+    // A member that was offline may still have a deleted block, even long after the leader has restarted.
     let ids = vec![essay.id, exam.id, answer.id];
     cluster.ask(server, Request::DeleteTexts { ids, rows: Vec::new(), keeps_results: false }).unwrap();
     cluster.crash(server);

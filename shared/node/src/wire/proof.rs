@@ -1,6 +1,6 @@
 //! Proofs that a member has the bytes of a block.
 //!
-//! Every member finds the hashes of private blocks in its log. A contributor that could name one in a text or a result of its own would
+//! Every member finds the hashes of private blocks in its log. A contributor that could name one in its own text or result would
 //! be allowed to read it. So it has to show a preimage of each hash that it names. A BLAKE3 hash is the root of a tree, and the two
 //! children of the root are such a preimage. Anyone can check them without having the block, so a new leader needs no state for it.
 //!

@@ -432,7 +432,8 @@ impl Worker {
         name: BlockName,
         proof: Option<&Proof>,
     ) {
-        let (mut complete, mut failed) = (Vec::new(), Vec::new());
+        let mut complete = Vec::new();
+        let mut failed = Vec::new();
         for (id, task) in &mut self.tasks {
             let Phase::Proving(proofs, reduced) = &mut task.phase else { continue };
             if !reduced.table.iter().any(|block| BlockName::of_ref(block) == name) {
@@ -482,7 +483,8 @@ impl Worker {
             return;
         }
 
-        let (reduced, proofs) = (std::mem::take(reduced), std::mem::take(&mut replication.proofs));
+        let reduced = std::mem::take(reduced);
+        let proofs = std::mem::take(&mut replication.proofs);
         if proofs.is_empty() {
             self.finish(id, TaskOutput::Reduced(reduced));
         } else if let Some(task) = self.tasks.remove(&id) {
