@@ -35,8 +35,13 @@ export interface Options {
   rows?: boolean;
   /** `transcript` leaves out the speakers' labels of interviews and plays, and `prose` keeps them. By default, it is detected. */
   readAs?: "transcript" | "prose";
-  /** For counts and questions, except `compare`: selects texts by names or conditions, such as `year<1815`. */
+  /** Selects texts by names or conditions, such as `year<1815`. Not for `compare`, `preview` and `add`. */
   documents?: string;
+  /**
+   * Keeps the texts that have a hit of a search, such as `delet*`. Of several searches, in a list or separated by commas,
+   * one is enough. Not for `preview` and `add`.
+   */
+  mentioning?: string | Iterable<string>;
   /** Receives warnings about what was guessed or left out. By default `console.warn`. */
   onWarning?: (message: string) => void;
 }
@@ -79,22 +84,40 @@ export interface PartOptions {
   headings?: string;
 }
 
+export interface PhraseOptions {
+  /** Lists phrases of so many words, up to 5. By default 1. */
+  length?: number;
+}
+
+export interface RowOptions {
+  /** Gives each row of a table its own figures. Otherwise a table stands for its rows. */
+  byText?: boolean;
+}
+
 /** The forms that each word stands for, most frequent first. */
 export type Forms = { [word: string]: { word: string; count: number }[] };
 
-export interface CompareOptions extends ListOptions, FormOptions {
+export interface CompareOptions extends ListOptions, FormOptions, PhraseOptions {
   /** Instead of `b`: a file with a word and its frequency in each row. */
   referenceList?: Source;
 }
 
-export interface WordsOptions extends ListOptions, FormOptions {
+export interface WordsOptions extends ListOptions, FormOptions, PhraseOptions {
   /** Only words that begin with this. */
   prefix?: string;
   /** By frequency, alphabetically, or by the bytes of the words in UTF-8. */
   order?: "count" | "word" | "bytes";
+  /** With these, the rows have other columns. See {@link GroupedWordsOptions}. */
+  by?: undefined;
+  byText?: false;
 }
 
+/** Makes a list for each value of the field `by`, or for each text or row. `limit` and `min` apply to each list. */
+export type GroupedWordsOptions = Omit<WordsOptions, "by" | "byText"> & ({ by: string } | { byText: true });
+
 export interface FindOptions extends Options, SearchOptions {
+  /** Reads the search as a list such as `open sea, ship*`, and finds all of its entries. */
+  any?: boolean;
   /** Words of context on each side. By default 8. */
   width?: number;
   sort?: "text" | "left" | "right";
@@ -113,12 +136,12 @@ export interface CollocatesOptions extends ListOptions, SearchOptions {
   sort?: "log_dice" | "mi" | "g2" | "together";
 }
 
-export interface GroupOptions extends Options, SearchOptions, PartOptions {
+export interface GroupOptions extends Options, SearchOptions, PartOptions, RowOptions {
   /** Groups the texts by this field, which becomes a column instead of `name`. */
   by?: string;
 }
 
-export interface VarietyOptions extends Options, PartOptions {
+export interface VarietyOptions extends Options, PartOptions, RowOptions {
   /** The number of words that the standardised and the moving ratio look at. By default 1,000. */
   window?: number;
 }
@@ -134,6 +157,14 @@ export interface Word {
   texts: number;
   /** Gries' DP: 0 is even. `null` for a single text. */
   dp: number | null;
+}
+
+/** A cell of a document-term matrix. */
+export interface GroupedWord {
+  /** The name of the text, or the value of the field. */
+  group: string;
+  word: string;
+  count: number;
 }
 
 export interface Hit extends Fields {
@@ -196,7 +227,8 @@ export interface Keyword {
   log_ratio: number;
 }
 
-export type Document = { id: string; name: string; kind: string | null; bytes: number } & Fields;
+/** A stored text, or a table that stands for its rows. Only a table has `rows`, which is their number. */
+export type Document = { id: string; name: string; kind: string | null; bytes: number; rows?: number | null } & Fields;
 
 /** Returns the text of a file. Several texts are joined by blank lines. */
 export function read(source: Source | Cluster, options?: Options): Promise<string>;
@@ -221,11 +253,14 @@ export function preview(
   }>
 >;
 
-/** Returns a row for each text. */
+/**
+ * Returns a row for each selected text, with the whole text and its fields. Each row of a table is a text. Files keep
+ * their order, and stored texts are sorted by name. The summary's `total` includes those beyond `limit`.
+ */
 export function texts(
   source: Source | Cluster,
-  options?: Options,
-): Promise<Table<{ name: string; text: string } & Fields>>;
+  options?: Options & { limit?: number },
+): Promise<Table<{ name: string; text: string } & Fields, { total: number }>>;
 
 /** Counts words, most frequent first. */
 export function count(source: Source | Cluster, options?: ListOptions): Promise<Counts>;
@@ -238,6 +273,12 @@ export function words(
   source: Source | Cluster,
   options?: WordsOptions,
 ): Promise<Table<Word, { total: number; texts: number }>>;
+
+/** Lists the words of each text or group. Together they are a document-term matrix. */
+export function words(
+  source: Source | Cluster,
+  options?: GroupedWordsOptions,
+): Promise<Table<GroupedWord, { total: number; texts: number }>>;
 
 /** Finds a word or phrase in context. `*` matches any letters or a whole word, `?` one letter, and `|` either side. */
 export function find(
@@ -268,7 +309,7 @@ export function dispersion(
 /** Finds the words that rise, fall or peak along a field of numbers or dates, such as `by: "date:month"`. */
 export function changes(
   source: Source | Cluster,
-  options: Omit<ListOptions, "limit"> & FormOptions & { by: string; top?: number },
+  options: Omit<ListOptions, "limit"> & FormOptions & PhraseOptions & { by: string; top?: number },
 ): Promise<
   Table<{ word: string; change: "rises" | "falls" | "peaks"; period: string; p: number } & Fields, { headline: string }>
 >;
@@ -309,7 +350,11 @@ export function passage(
 /** Finds the `top` (5) keywords of each text, part or value of the field `by`, compared with all the others. */
 export function keywords(
   source: Source | Cluster,
-  options?: Omit<ListOptions, "limit"> & FormOptions & PartOptions & { by?: string; top?: number; exclusive?: boolean },
+  options?: Omit<ListOptions, "limit"> &
+    FormOptions &
+    PartOptions &
+    PhraseOptions &
+    RowOptions & { by?: string; top?: number; exclusive?: boolean },
 ): Promise<
   Table<{ word: string; count: number; elsewhere: number; g2: number; log_ratio: number; texts: number } & Fields>
 >;
@@ -329,7 +374,10 @@ export function variety(
   Table<Variety, { together: Pick<Variety, "total" | "different" | "once" | "ttr">; zipf: { slope: number | null } }>
 >;
 
-/** Finds up to `limit` keywords of each side: words that are significantly more frequent there (p < 0.05). */
+/**
+ * Finds up to `limit` keywords of each side: words that are significantly more frequent there (p < 0.05). `mentioning`
+ * selects on both sides. Without a reference, it divides `a` into the texts that have a hit and those that have none.
+ */
 export function compare(
   a: Source | Cluster,
   b: Source | Cluster | null,
@@ -361,12 +409,14 @@ export interface Cluster {
   texts: Method<typeof texts>;
   count: Method<typeof count>;
   ngrams: Method<typeof ngrams>;
-  words: Method<typeof words>;
+  words: ((options?: WordsOptions) => Promise<Table<Word, { total: number; texts: number }>>) & Method<typeof words>;
   find: Method<typeof find>;
   collocates: Method<typeof collocates>;
   dispersion: Method<typeof dispersion>;
   frequencies: Method<typeof frequencies>;
   trend: Method<typeof trend>;
+  mentions: Method<typeof mentions>;
+  changes: Method<typeof changes>;
   parts: Method<typeof parts>;
   passage: Method<typeof passage>;
   keywords: Method<typeof keywords>;
@@ -383,7 +433,7 @@ export interface Cluster {
   add(source: Source, options?: Options & { replace?: boolean; keepBoth?: boolean }): Promise<Table<Document>>;
   /** Lets the earlier version with this id count again, instead of the current one. */
   restore(document: string): Promise<void>;
-  /** Lists the stored texts. */
+  /** Lists the stored texts. If all rows of a table are selected, the table stands for them. `texts` returns each row. */
   documents(): Promise<Table<Document>>;
   /** Renames the text with this id. It keeps its fields and results. */
   rename(document: string, name: string): Promise<void>;

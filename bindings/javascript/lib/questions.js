@@ -6,8 +6,11 @@ import { table } from "./wasm.js";
 /** The key of a cluster's `{connection, selection}`. */
 export const STORED = Symbol("stored texts");
 
+const joined = (words) => (typeof words === "string" ? words : [...words].join(","));
+
 export async function run(name, sides, { lemmas, referenceList, ...options } = {}) {
   options.parts = options.parts?.toString();
+  options.mentioning &&= joined(options.mentioning);
   for (const [option, source] of Object.entries({ lemmas, reference_list: referenceList })) {
     if (source != null) options[option] = (await run("list", [source])).summary.list;
   }
@@ -41,9 +44,6 @@ export const compare = (a, b, options) => run("compare", b == null ? [a] : [a, b
 export const keywords = (source, options) => run("keywords", [source], options);
 export const parts = (source, options) => run("parts", [source], options);
 export const passage = (source, options) => run("passage", [source], options);
-
-const joined = (words) => (typeof words === "string" ? words : [...words].join(","));
-
 export const trend = async (source, words, options) => run("trend", [source], { ...options, words: joined(words) });
 export const frequencies = async (source, words, options) =>
   run("frequencies", [source], { ...options, words: joined(words) });

@@ -46,6 +46,14 @@ test("removing a text deletes its results unless they are kept", options, async 
   assert.deepEqual(jobs.map((job) => Boolean(job.deleted)).sort(), [false, true]);
 });
 
+test("an edited text is refused, unless it replaces the stored one", options, async (t) => {
+  const cluster = await wordraft.connect((await startRelay(t)).link);
+  await cluster.add({ name: "log", text: "sea" });
+  await assert.rejects(cluster.add({ name: "log", text: "open sea" }), { code: "may_be_version" });
+  await cluster.add({ name: "log", text: "open sea" }, { replace: true });
+  assert.equal(await cluster.read({ onWarning() {} }), "open sea");
+});
+
 test("a renamed text keeps its id", options, async (t) => {
   const cluster = await wordraft.connect((await startRelay(t)).link);
   const [{ id }] = await cluster.add({ name: "log", text: "sea sea" });

@@ -37,11 +37,13 @@ def test_answers_equal_those_for_the_files(cluster, letters):
 def test_adding_again_changes_no_figure_and_removing_does(cluster):
     for _ in range(2):
         cluster.add({"log": "sea sea", "diary": "barn"})
-    assert cluster.count().summary["total"] == 3
+    with pytest.warns(wordraft.ReadWarning, match="2 texts with the same name and content"):
+        assert cluster.count().summary["total"] == 3
     for document in cluster.documents():
         if document["name"] == "log":
             cluster.remove(document["id"])
-    assert cluster.read() == "barn"
+    with pytest.warns(wordraft.ReadWarning, match="1 text with the same name and content"):
+        assert cluster.read() == "barn"
 
 
 def test_a_renamed_text_keeps_its_id(cluster):
@@ -66,16 +68,36 @@ def test_words_can_be_sorted_by_their_bytes(cluster):
         assert [row["word"] for row in table] == ["danse", "fin", "école"]
 
 
-def test_an_edited_text_gets_a_warning(cluster):
+def test_an_edited_text_is_refused_unless_both_are_to_count(cluster):
     cluster.add({"log": "sea"})
-    with pytest.warns(wordraft.ReadWarning, match="log: a different text"):
+    with pytest.raises(wordraft.Error, match="option replace") as refused:
         cluster.add({"log": "open sea"})
+    assert refused.value.code == "may_be_version"
+    assert cluster.count().summary["total"] == 1
+
+    cluster.add({"log": "open sea"}, keep_both=True)
+    for unnamed in ("barn", "rose"):
+        cluster.add(wordraft.Text(unnamed))
+    assert cluster.count().summary["total"] == 5
 
 
 def test_a_large_text_arrives_whole(cluster):
     text = "".join(f"line {number}\n" for number in range(900_000))
     cluster.add({"large": text})
     assert cluster.read() == text
+
+
+def test_a_text_that_is_too_large_for_a_page_arrives_whole(cluster):
+    text = ("sea" + " " * 1020 + "\n") * ((128 << 10) + 1)
+    cluster.add({"large": text, "small": "barn"})
+    assert [(row["name"], row["text"]) for row in cluster.texts()] == [("large", text), ("small", "barn")]
+
+
+def test_an_empty_room_has_no_texts_and_nothing_to_count(cluster):
+    assert cluster.texts() == cluster.documents() == []
+    with pytest.raises(wordraft.Error, match="no texts") as refused:
+        cluster.count()
+    assert refused.value.code == "not_found"
 
 
 def test_keys(cluster):

@@ -127,6 +127,8 @@ def test_parts_with_other_rules_do_not_merge():
             partial_count([]) + other
     with pytest.raises(wordraft.Error, match="no option"):
         partial_count([], min=2)
+    with pytest.raises(wordraft.Error, match='in parts has no option "mentioning"'):
+        partial_count(Text("sea"), 2, mentioning="sea")
     with pytest.raises(wordraft.Error, match="between 1 and 5"):
         partial_count([], 6)
 
@@ -234,6 +236,11 @@ def test_dask_refuses_mistakes_before_it_starts(letters):
         (letters / "none.txt", {}, "cannot be read"),
         (letters, {"stop_words": "elvish"}, "no stop words"),
         (letters, {"colum": "text"}, "no option"),
+        (letters, {"mentioning": "sea"}, 'in parts has no option "mentioning"'),
+        (letters, {"documents": "Ash*"}, 'in parts has no option "documents"'),
+        (frame["text"], {"by_text": True}, 'in parts has no option "by_text"'),
+        (letters, {"by": "author"}, 'in parts has no option "by"'),
+        (letters, {"length": 2}, "use ngrams"),
         (Text("sea"), {}, "Dask counts paths"),
         (frame, {}, "pass a series"),
         ("memory://none.txt", {}, "no such file"),

@@ -41,6 +41,10 @@ def test_keywords_equal_those_of_the_command_line(letters, command):
     assert {word for _, word, _ in found} >= {"sea", "rose"}
 
 
+def test_files_are_joined_in_the_order_given():
+    assert wordraft.read({"b": "open sea", "c": "barn", "a": "calm sea"}, mentioning="sea") == "open sea\n\ncalm sea"
+
+
 def test_every_kind_of_source_gives_the_same_words(tmp_path):
     text = "Sea, señor, sea."
     path = tmp_path / "log.txt"
@@ -89,6 +93,8 @@ def test_an_unreadable_file_is_a_warning_unless_it_is_the_only_one():
         (Text("sea"), {"mode": "nonsense"}, "mode"),
         (Text("sea"), {"limit": 0}, "at least 1"),
         (Text("sea"), {"limt": 1}, "limt"),
+        (Text("sea"), {"length": 2}, "use ngrams"),
+        (Text("sea"), {"by_text": True}, 'no option "by_text"'),
         (Text("sea"), {"stop_words": "klingon"}, "english"),
         (Text("sea"), {"encoding": "morse"}, "windows-1252"),
     ],

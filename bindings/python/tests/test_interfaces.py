@@ -27,9 +27,13 @@ VALUES = {
     "parts": [2],
     "by": ["author", "year"],
     "min": [1, 4],
+    "mentioning": ["sea*", "herring steam, New York", "sea* sail*", "café café", "walrus"],
+    "length": [1, 2, 3],
+    "by_text": [True],
+    "any": [True],
 }
 LISTING = ["stop_words", "without", "forms", "min"]
-SEARCHING = ["forms", "regex", "parts", "by"]
+SEARCHING = ["forms", "regex", "parts", "by", "by_text"]
 
 
 def cells(table, *columns):
@@ -40,6 +44,11 @@ def hits(answer):
     return [{"word": row["word"], "hits": hits} for row in answer["rows"] for hits in row["hits"]]
 
 
+def word_lists(answer):
+    columns = ["group", "word", "count"] if answer.get("grouped") else ["word", "count", "texts", "dp"]
+    return cells("words", *columns)(answer)
+
+
 def both_sides(answer):
     return [row for side in "ab" for row in cells(side, "word", "g2")(answer["typical"])]
 
@@ -48,11 +57,11 @@ def both_sides(answer):
 FUNCTIONS = {
     "count": (None, LISTING, cells("words", "word", "count")),
     "ngrams": ("length", LISTING, cells("words", "word", "count")),
-    "words": (None, LISTING, cells("words", "word", "count", "texts", "dp")),
-    "compare": (None, LISTING, both_sides),
-    "keywords": (None, [*LISTING, "parts", "by"], cells("keywords", "word", "count", "elsewhere", "g2")),
+    "words": (None, [*LISTING, "length", "by", "by_text"], word_lists),
+    "compare": (None, [*LISTING, "length"], both_sides),
+    "keywords": (None, [*LISTING, "parts", "by", "length"], cells("keywords", "word", "count", "elsewhere", "g2")),
     "collocates": ("word", [*LISTING, "regex"], cells("collocates", "word", "left", "right", "log_dice")),
-    "find": ("phrase", ["forms", "regex"], cells("lines", "name", "at", "left", "match", "right")),
+    "find": ("phrase", ["forms", "regex", "any"], cells("lines", "name", "at", "left", "match", "right")),
     "dispersion": ("phrase", ["forms", "regex", "parts"], cells("texts", "name", "total", "hits")),
     "frequencies": ("words", SEARCHING, hits),
     "trend": ("words", SEARCHING, hits),
@@ -64,11 +73,14 @@ FUNCTIONS = {
 
 def random_request(chance, name):
     parameter, own, _ = FUNCTIONS[name]
-    possible = ["mode", *own] if name == "compare" else ["mode", "documents", *own]
+    possible = ["mode", "mentioning", *own] if name == "compare" else ["mode", "documents", "mentioning", *own]
     options = {option: chance.choice(VALUES[option]) for option in possible if chance.random() < 0.45}
 
     if "stop_words" in options and chance.random() < 0.5:
         options["keep_negations"] = True
+    # The command line refuses both in its own words.
+    if "by" in options:
+        options.pop("by_text", None)
     # Each interface has its own default.
     if name in ("count", "ngrams", "words", "compare", "collocates", "find"):
         options["limit"] = chance.choice([3, 500])
@@ -90,7 +102,8 @@ def ask_command(name, first, options, *, folder, link=None):
     arguments = [f"--length={first['length']}"] if name == "ngrams" else list(first.values())
     if name == "compare":
         arguments += ["author=Ash", "author=Birch"] + (["--stored"] if link else [])
-    elif name in ("count", "ngrams"):
+    elif name in ("count", "ngrams") and not link:
+        # There, --fields needs a selection.
         options = {"documents": "*", **options}
 
     for option, value in options.items():
@@ -110,25 +123,19 @@ def ask_command(name, first, options, *, folder, link=None):
 
 
 def ask_http(name, first, options, *, link):
-    def send(path, query=(), body=None):
-        url = f"{link.replace('/r/', '/api/v1/rooms/')}/{path}?{urllib.parse.urlencode(query)}"
-        headers = {"Content-Type": "application/json"}
-        request = urllib.request.Request(url, body and json.dumps(body).encode(), headers)
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=120) as response:
-            return response.read()
-
     query = {option: "true" if value is True else value for option, value in {**first, **options}.items()}
     if name == "compare":
-        query.update(a="author=Ash", b="author=Birch", top=query.pop("limit"))
-    try:
-        if name not in ("count", "ngrams"):
-            return outcome(name, json.loads(send(name, query)))
+        query.update(a="author=Ash", b="author=Birch")
+    if name in ("count", "ngrams", "compare") or name == "words" and query.keys() & {"by", "by_text"}:
+        query["top"] = query.pop("limit")
+    if name == "words":
+        query.setdefault("limit", 10_000)
 
-        texts = json.loads(send("documents", {"documents": query.pop("documents", "*")}))["documents"]
-        rules = {"mode": query.pop("mode", "words"), "sequence": query.pop("length", 1)}
-        job = json.loads(send("jobs", body={"documents": [text["id"] for text in texts], **rules}))["id"]
-        send(f"jobs/{job}/events")
-        return outcome(name, json.loads(send(f"jobs/{job}/words", query)))
+    route = "count" if name == "ngrams" else name
+    url = f"{link.replace('/r/', '/api/v1/rooms/')}/{route}?{urllib.parse.urlencode(query)}"
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=120) as response:
+            return outcome(name, json.load(response))
     except urllib.error.HTTPError as error:
         with error:
             return outcome(name, json.load(error))
@@ -167,7 +174,7 @@ def test_random_requests_have_the_same_answer_everywhere(tmp_path, link, cluster
     files = {"texts": folder, "sides": [folder / "Ash*", folder / "Birch*"], "fields": FIELDS}
     stored = {"texts": cluster, "sides": [cluster.where("author=Ash"), cluster.where("author=Birch")]}
 
-    requests = [random_request(chance, name) for name in list(FUNCTIONS) * 8]
+    requests = [random_request(chance, name) for name in list(FUNCTIONS) * 12]
     order = json.dumps({"folder": str(folder), "link": link, "fields": FIELDS, "requests": requests})
     javascript = subprocess.check_output(["node", os.environ["JAVASCRIPT_ANSWERS"]], input=order.encode())
 

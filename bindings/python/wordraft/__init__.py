@@ -33,6 +33,13 @@ Most questions also accept these:
 
 documents
     Selects texts by names or conditions, such as ``"author=Austen & year<1815"``. Not for `compare`.
+mentioning
+    Keeps the texts that have a hit of a search, such as ``"delet*"``. Of several searches, in a list or separated by
+    commas, one is enough. Like `documents`, it also works for `count`, `ngrams`, `texts` and `read`.
+length
+    Makes `words`, `keywords`, `changes` and `compare` work on phrases of so many words, up to 5.
+by_text
+    Gives each row of a table its own figures. Otherwise a table stands for its rows.
 keep_negations
     Shows words such as "not", although `stop_words` has them. Phrases always keep them.
 keep_words
@@ -72,7 +79,7 @@ from ._questions import (
     variety,
     words,
 )
-from ._results import Error, ReadWarning, Table
+from ._results import Error, Matrix, ReadWarning, Table
 from ._sources import Text
 
 __all__ = [
@@ -81,6 +88,7 @@ __all__ = [
     "Error",
     "Event",
     "Lock",
+    "Matrix",
     "PartialCount",
     "ReadWarning",
     "Table",

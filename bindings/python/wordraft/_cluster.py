@@ -98,7 +98,7 @@ class Cluster(_questions.Stored):
     def add(
         self, source: Source, *, replace: bool = False, keep_both: bool = False, **options: Unpack[Options]
     ) -> Table:
-        """Stores texts, and lists them.
+        """Stores texts, and lists them as `documents` does.
 
         Texts with the same name and content count once, so running a cell again changes no figure. `documents` lists
         each copy. A text that may be a new version of a stored one fails with the code ``may_be_version``. With
@@ -110,7 +110,11 @@ class Cluster(_questions.Stored):
         return table(added, stacklevel=1)
 
     def documents(self) -> Table:
-        """Lists the stored texts with their fields."""
+        """Lists the stored texts with their fields.
+
+        If all rows of a table are selected, the table stands for them, and `rows` has their number. `texts` returns
+        each row.
+        """
         return _questions._ask("documents", [self], {})
 
     def rename(self, document: str, name: str) -> None:

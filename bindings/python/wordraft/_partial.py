@@ -65,7 +65,8 @@ class PartialCount:
 def partial_count(source: Source, length: int = 1, **options: Unpack[Options]) -> PartialCount:
     """Counts the words of a part of a corpus, or with a `length` of 2 to 5 its phrases.
 
-    Columns in memory count as parts of one column, so the result does not depend on how that was split.
+    Columns in memory count as parts of one column, so the result does not depend on how that was split. A part may
+    have only a piece of a text, so `documents`, `mentioning`, `by` and `by_text` are refused.
     """
     counts, texts, warnings = _native.Partial.of(inputs(source, options), encode({**options, "length": length}))
     return PartialCount(counts, texts > 0, frozenset(warnings))

@@ -15,11 +15,13 @@ from ._sources import (
     OneSource,
     Options,
     PartOptions,
+    QuestionOptions,
     SearchOptions,
     Source,
     TrendOptions,
     encode,
     inputs,
+    joined,
 )
 
 if TYPE_CHECKING:
@@ -60,7 +62,7 @@ def ask(source: Source | Stored, question: str, /, **options: Any) -> Table:
     return _ask(question, [source], options)
 
 
-def read(source: Source | Stored, **options: Unpack[Options]) -> str:
+def read(source: Source | Stored, **options: Unpack[QuestionOptions]) -> str:
     """Returns the text of a file. Several texts are joined by blank lines.
 
     >>> read({"menu.html": b"<h1>Caf&eacute;</h1><script>track()</script>"}).strip()
@@ -69,14 +71,16 @@ def read(source: Source | Stored, **options: Unpack[Options]) -> str:
     return "\n\n".join(row["text"] for row in _ask("texts", [source], options))
 
 
-def texts(source: Source | Stored, **options: Unpack[Options]) -> Table:
-    """Returns a row for each text: its name, the text and its fields.
+def texts(source: Source | Stored, *, limit: int | None = None, **options: Unpack[QuestionOptions]) -> Table:
+    """Returns a row for each selected text: its name, the whole text and its fields. Each row of a table is a text.
 
-    >>> texts({"Birch 1901": "The sea."}, fields="author year")
+    Files keep their order, and stored texts are sorted by name. The summary's `total` includes those beyond `limit`.
+
+    >>> texts({"Birch 1901": "The sea.", "Birch 1902": "The barn."}, fields="author year", mentioning="sea")
     name        text      author  year
     Birch 1901  The sea.  Birch   1901
     """
-    return _ask("texts", [source], options)
+    return _ask("texts", [source], options, limit=limit)
 
 
 def preview(source: Source, *, records: int | None = None, **options: Unpack[Options]) -> Table:
@@ -136,6 +140,9 @@ def ngrams(
 def words(
     source: Source | Stored,
     *,
+    by: str | None = None,
+    by_text: bool = False,
+    length: int = 1,
     prefix: str = "",
     order: Literal["count", "word", "bytes"] = "count",
     limit: int | None = None,
@@ -150,15 +157,24 @@ def words(
     word  count  per_million  texts     dp
     sea       2   500000.000      2  0.000
     ship      1   250000.000      1  0.500
+
+    With `by` or `by_text`, each value of that field or each text has its own list, to which `limit` and `min` apply.
+    `Table.to_scipy` turns these into a document-term matrix.
+
+    >>> words({"a": "open sea, open sea", "b": "old barn"}, by_text=True, length=2, limit=1)
+    group  word      count
+    a      open sea      2
+    b      old barn      1
     """
     own = {"limit": limit, "min": min, "stop_words": stop_words, "without": without}
-    return _ask("words", [source], options, prefix=prefix, order=order, **own)
+    return _ask("words", [source], options, by=by, by_text=by_text, length=length, prefix=prefix, order=order, **own)
 
 
 def find(
     source: Source | Stored,
     phrase: str,
     *,
+    any: bool = False,
     width: int | None = None,
     sort: Literal["text", "left", "right"] = "text",
     limit: int | None = None,
@@ -169,13 +185,15 @@ def find(
     """Finds a word or phrase, with `width` (8) words of context on each side. `at` is its byte offset.
 
     ``*`` matches any letters or a whole word, ``?`` one letter, and ``|`` either side. `sample` draws so many hits at
-    random. The summary's `searches` has the words that matched, and those that nearly did.
+    random. The summary's `searches` has the words that matched, and those that nearly did. With `any`, the phrase is a
+    list such as ``"open sea, ship*"``, and all of its entries are found.
 
     >>> find({"log": "We saw the open sea at dawn."}, "the * sea", width=1)
     name  at  left  match         right
     log    7   saw  the open sea  at
     """
-    return _ask("find", [source], options, phrase=phrase, width=width, sort=sort, limit=limit, sample=sample, seed=seed)
+    own = {"limit": limit, "sample": sample, "seed": seed}
+    return _ask("find", [source], options, phrase=phrase, any=any, width=width, sort=sort, **own)
 
 
 def collocates(
@@ -201,7 +219,12 @@ def collocates(
 
 
 def dispersion(
-    source: Source | Stored, phrase: str, *, by: str | None = None, **options: Unpack[TrendOptions]
+    source: Source | Stored,
+    phrase: str,
+    *,
+    by: str | None = None,
+    by_text: bool = False,
+    **options: Unpack[TrendOptions],
 ) -> Table:
     """Shows how often a word or phrase occurs in each text, or for each value of the field `by`.
 
@@ -212,7 +235,7 @@ def dispersion(
     1901      1      2     2  1000000.000
     1902      1      2     1   500000.000
     """
-    return _ask("dispersion", [source], options, phrase=phrase, by=by)
+    return _ask("dispersion", [source], options, phrase=phrase, by=by, by_text=by_text)
 
 
 def frequencies(
@@ -220,6 +243,7 @@ def frequencies(
     words: str | Iterable[str],
     *,
     by: str | None = None,
+    by_text: bool = False,
     names: bool = False,
     **options: Unpack[TrendOptions],
 ) -> Table:
@@ -233,11 +257,7 @@ def frequencies(
     sea   log       4     2   500000.000
     s*    log       4     3   750000.000
     """
-    return _ask("frequencies", [source], options, words=_joined(words), by=by, names=names)
-
-
-def _joined(words: str | Iterable[str]) -> str:
-    return words if isinstance(words, str) else ",".join(words)
+    return _ask("frequencies", [source], options, words=joined(words), by=by, by_text=by_text, names=names)
 
 
 def trend(
@@ -245,6 +265,7 @@ def trend(
     words: str | Iterable[str],
     *,
     by: str | None = None,
+    by_text: bool = False,
     group: str | None = None,
     **options: Unpack[TrendOptions],
 ) -> Table:
@@ -255,13 +276,14 @@ def trend(
     >>> trend(Text("sea bay " * 9 + "hay cow " * 9), "water = sea|bay", parts=2).summary["headline"]
     '“water” is most frequent in Part 1'
     """
-    return _ask("trend", [source], options, words=_joined(words), by=by, group=group)
+    return _ask("trend", [source], options, words=joined(words), by=by, by_text=by_text, group=group)
 
 
 def changes(
     source: Source | Stored,
     *,
     by: str,
+    length: int = 1,
     top: int | None = None,
     stop_words: Words = None,
     without: Words = None,
@@ -274,7 +296,7 @@ def changes(
     >>> sorted((row["word"], row["change"]) for row in found)
     [('sail', 'falls'), ('steam', 'rises')]
     """
-    return _ask("changes", [source], options, by=by, top=top, stop_words=stop_words, without=without)
+    return _ask("changes", [source], options, by=by, length=length, top=top, stop_words=stop_words, without=without)
 
 
 def mentions(
@@ -282,6 +304,7 @@ def mentions(
     words: str | Iterable[str],
     *,
     by: str | None = None,
+    by_text: bool = False,
     group: str | None = None,
     **options: Unpack[TrendOptions],
 ) -> Table:
@@ -291,7 +314,7 @@ def mentions(
     >>> [row["percent"] for row in mentions(posts, "late", by="date:month", column="text", rows=True)]
     [50]
     """
-    return _ask("mentions", [source], options, words=_joined(words), by=by, group=group)
+    return _ask("mentions", [source], options, words=joined(words), by=by, by_text=by_text, group=group)
 
 
 def parts(source: Source | Stored, **options: Unpack[PartOptions]) -> Table:
@@ -327,6 +350,8 @@ def keywords(
     source: Source | Stored,
     *,
     by: str | None = None,
+    by_text: bool = False,
+    length: int = 1,
     top: int | None = None,
     min: int | None = None,
     exclusive: bool = False,
@@ -346,6 +371,8 @@ def keywords(
         [source],
         options,
         by=by,
+        by_text=by_text,
+        length=length,
         top=top,
         min=min,
         exclusive=exclusive,
@@ -354,14 +381,16 @@ def keywords(
     )
 
 
-def variety(source: Source | Stored, *, window: int | None = None, **options: Unpack[PartOptions]) -> Table:
+def variety(
+    source: Source | Stored, *, window: int | None = None, by_text: bool = False, **options: Unpack[PartOptions]
+) -> Table:
     """Measures each text's vocabulary. The standardised and moving type-token ratios use `window` (1,000) words.
 
     >>> variety({"log": "sea sea ship barn"}, window=2)
     name  total  different  once    ttr  standardised_ttr  moving_ttr
     log       4          3     2  0.750             0.750       0.833
     """
-    return _ask("variety", [source], options, window=window)
+    return _ask("variety", [source], options, window=window, by_text=by_text)
 
 
 def compare(
@@ -369,6 +398,7 @@ def compare(
     b: Source | Stored | None = None,
     *,
     reference_list: OneSource | None = None,
+    length: int = 1,
     limit: int | None = None,
     min: int | None = None,
     stop_words: Words = None,
@@ -378,7 +408,8 @@ def compare(
     """Finds up to `limit` keywords of each side: words that are significantly more frequent there (p < 0.05).
 
     `g2` is the evidence and `log_ratio` the effect size. Both are positive for the keywords of `a`. Instead of `b`, the
-    reference can be a file with a word and its frequency in each row.
+    reference can be a file with a word and its frequency in each row. `mentioning` selects on both sides. Without a
+    reference, it divides `a` into the texts that have a hit and those that have none.
 
     >>> [(row["side"], row["word"]) for row in compare(Text("the sea " * 9), Text("the barn " * 9))]
     [('a', 'sea'), ('b', 'barn')]
@@ -386,4 +417,4 @@ def compare(
     'sea'
     """
     own = {"limit": limit, "min": min, "stop_words": stop_words, "without": without}
-    return _ask("compare", [a] if b is None else [a, b], options, reference_list=reference_list, **own)
+    return _ask("compare", [a] if b is None else [a, b], options, reference_list=reference_list, length=length, **own)

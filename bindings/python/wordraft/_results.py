@@ -5,8 +5,9 @@ from __future__ import annotations
 import html
 import importlib
 import warnings
+from array import array
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
     from ._native import Result
@@ -34,8 +35,25 @@ class ReadWarning(UserWarning):
     __module__ = "wordraft"
 
 
+class Matrix(NamedTuple):
+    """A document-term matrix with the names of its rows and columns. See `Table.to_scipy`.
+
+    >>> counts, groups, vocabulary = words({"a": "sea sea", "b": "sea barn"}, by_text=True).to_scipy()
+    >>> counts.toarray().tolist(), groups, vocabulary
+    ([[0, 2], [1, 1]], ['a', 'b'], ['barn', 'sea'])
+    """
+
+    #: A ``scipy.sparse.csr_array`` with a row for each group and a column for each word.
+    counts: Any
+    groups: list[str]
+    words: list[str]
+
+
+Matrix.__module__ = "wordraft"
+
+
 class Table(list[dict[str, Any]]):
-    """A list of rows, each a dict. `to_pandas`, `to_polars` and `to_arrow` convert it.
+    """A list of rows, each a dict. `to_pandas`, `to_polars`, `to_arrow` and `to_scipy` convert it.
 
     `columns` names the keys, even if there are no rows. `summary` has the rest of the answer, such as totals.
     """
@@ -60,6 +78,27 @@ class Table(list[dict[str, Any]]):
         return importlib.import_module("pyarrow").table(
             {name: [row.get(name) for row in self] for name in self.columns}
         )
+
+    def to_scipy(self) -> Matrix:
+        """Turns the result of `words` with `by` or `by_text` into a sparse document-term matrix.
+
+        The groups keep their order, and the words are sorted. A group that lists no word has no row.
+        """
+        if self.columns != ["group", "word", "count"]:
+            hint = 'call wordraft.words with by_text=True, or with a field such as by="author"'
+            raise Error("bad_request", "a matrix needs a word list for each group", hint)
+        sparse = importlib.import_module("scipy.sparse")
+
+        groups = list(dict.fromkeys(row["group"] for row in self))
+        words = sorted({row["word"] for row in self})
+        counts = array("q", (row["count"] for row in self))
+        cells = (self._positions("group", groups), self._positions("word", words))
+        return Matrix(sparse.csr_array((counts, cells), shape=(len(groups), len(words))), groups, words)
+
+    def _positions(self, column: str, names: list[str]) -> array[int]:
+        """The position of each row's value among the names. Parts of scikit-learn take only indices of 32 bits."""
+        positions = {name: position for position, name in enumerate(names)}
+        return array("i", (positions[row[column]] for row in self))
 
     def __repr__(self) -> str:
         columns = []

@@ -59,6 +59,7 @@ class QuestionOptions(Options, total=False):
     """The options of counts and questions."""
 
     documents: str
+    mentioning: str | Iterable[str]
 
 
 class FormOptions(QuestionOptions, total=False):
@@ -230,12 +231,19 @@ def _content(name: str | None, content: Any) -> tuple[str | None, Content]:
     )
 
 
+def joined(words: str | Iterable[str]) -> str:
+    """Writes a list of searches as the HTTP API takes it."""
+    return words if isinstance(words, str) else ",".join(words)
+
+
 def encode(options: Mapping[str, Any]) -> str:
     """Converts options to JSON. NumPy's integers become numbers, and a single word a list."""
     encoded = dict(options)
     for name in ("stop_words", "without"):
         if (words := encoded.get(name)) is not None:
             encoded[name] = [words] if isinstance(words, str) else list(words)
+    if encoded.get("mentioning") is not None:
+        encoded["mentioning"] = joined(encoded["mentioning"])
     for name in ("column", "sheet", "parts"):
         if encoded.get(name) is not None:
             encoded[name] = str(encoded[name])

@@ -50,11 +50,13 @@ def count(
     storage_options: Mapping[str, Any] | None = None,
     **options: Unpack[Options],
 ) -> Table:
-    """Like `wordraft.count`.
+    """Like `wordraft.count`, but it takes neither `documents` nor `mentioning`. Filter the files or the frame first.
 
     Files are shared out between `partitions` tasks: by default one for each 256 MB, and for each of the cluster's
     threads. A large file of Parquet, Arrow, JSON Lines or plain text is divided. `storage_options` go to fsspec.
     """
+    if "length" in options:
+        raise Error("bad_request", 'count has no option "length"', "use ngrams for phrases")
     shown = {"limit": limit, "min": min, "stop_words": stop_words, "without": without}
     return _table(source, 1, partitions, storage_options, options, shown)
 

@@ -2,6 +2,7 @@
 
 use crate::{Error, file_error};
 use local::{Input, NamePattern, Settings};
+use questions::export::Export;
 use questions::keywords::Compare;
 use questions::{Analysis, Ask, Common, Counting, Question, Registry, Signature, Subject};
 use serde::de::DeserializeOwned;
@@ -41,27 +42,18 @@ const READING: [&str; 7] = ["encoding", "column", "sheet", "rows", "read_as", "f
 
 /// The options of `count` and `ngrams`.
 #[derive(Serialize, Deserialize)]
-#[serde(default)]
 struct Count {
-    min: u64,
-    length: u8,
+    min: Option<u64>,
+    length: Option<u8>,
 }
 
-impl Default for Count {
-    fn default() -> Count {
-        Count { min: 1, length: 3 }
-    }
-}
+const NGRAM_LENGTH_DEFAULT: u8 = 3;
 
 /// The options of `preview`.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Previewing {
     pub records: Option<usize>,
 }
-
-/// For a function that has only the shared options.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct NoOptions {}
 
 /// Work that is generic over the question.
 pub(crate) trait WithQuestion {
@@ -100,6 +92,7 @@ fn signature(function: &str) -> Signature {
     match function {
         "count" | "ngrams" => Counting::SIGNATURE,
         "compare" => Compare::SIGNATURE,
+        "texts" => Export::SIGNATURE,
         _ => with_question(function, OfQuestion).unwrap_or(Signature::READING),
     }
 }
@@ -148,28 +141,40 @@ impl Call {
     }
 
     pub(crate) fn question_on_files<Q: Question>(&self) -> Result<Ask<Q>, Error> {
-        let ask = self.ask(self.own()?, None)?;
+        let ask = self.question(None)?;
         ask.check().map_err(file_error)?;
         Ok(ask)
     }
 
     /// `stored` is the selection of the cluster, if it has one.
     pub(crate) fn question_on_cluster<Q: Question>(&self, stored: Option<&str>) -> Result<Ask<Q>, Error> {
-        let ask = self.ask(self.own()?, stored)?;
+        let ask = self.question(stored)?;
         ask.check_for_room().map_err(file_error)?;
         Ok(ask)
     }
 
+    fn question<Q: Question>(&self, stored: Option<&str>) -> Result<Ask<Q>, Error> {
+        let mut ask = self.ask(self.own()?, stored)?;
+        ask.set_limit(self.options.limit);
+        Ok(ask)
+    }
+
     pub(crate) fn counting(&self, stored: Option<&str>) -> Result<Ask<Counting>, Error> {
-        let Count { min, mut length } = self.own()?;
-        if self.function == "ngrams" {
-            questions::check_range("length", length, 2..=NgramLength::MAX).map_err(file_error)?;
-        } else {
-            length = 1;
-        }
+        let Count { min, length } = self.own()?;
+        let length = match (self.function.as_str(), length) {
+            ("ngrams", length) => {
+                let length = length.unwrap_or(NGRAM_LENGTH_DEFAULT);
+                questions::check_range("length", length, 2..=NgramLength::MAX).map_err(file_error)?;
+                length
+            }
+            (_, None) => 1,
+            (_, Some(_)) => {
+                return Err(Error::invalid("count has no option \"length\"", "use ngrams for phrases"));
+            }
+        };
 
         self.analysis.check(self.common.word_rules()).map_err(file_error)?;
-        self.ask(Counting::new(length, min), stored)
+        self.ask(Counting::new(length, min.unwrap_or(1)), stored)
     }
 
     pub(crate) fn comparison(&self) -> Result<Ask<Compare>, Error> {
@@ -209,6 +214,11 @@ impl Call {
             )),
             None => Ok(parsed),
         }
+    }
+
+    /// Whether it has this option, although the function does not share that with others.
+    pub(crate) fn has_own(&self, option: &str) -> bool {
+        self.own.contains_key(option)
     }
 
     pub(crate) fn unknown(&self) -> Error {

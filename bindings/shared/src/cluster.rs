@@ -1,15 +1,17 @@
 //! Runs a call on a cluster.
 
-use crate::call::{NoOptions, with_question};
+use crate::call::{WithQuestion, with_question};
 use crate::{Call, Error, Table};
-use api::client::{Client, Request, Sides, Transport, check_done};
-use api::{DocumentList, DocumentView, Submission, code};
+use api::client::{Client, Request, Sides, Transport};
+use api::code;
 use futures_util::future::LocalBoxFuture;
 use futures_util::{FutureExt as _, TryStreamExt as _};
 use local::Input;
+use questions::export::Export;
 use questions::selection::Selection;
-use questions::{Answer as _, Counting, Question};
-use serde_json::{Value, json};
+use questions::word_list::WordList;
+use questions::{Answer as _, Answered, Ask, Question};
+use serde_json::json;
 use std::pin::pin;
 
 impl Call {
@@ -38,11 +40,12 @@ pub(crate) struct Room<'a, T> {
 /// Asks whichever question a call names.
 struct Asking<'a, T>(&'a Room<'a, T>, Option<&'a str>);
 
-impl<'a, T: Transport> crate::call::WithQuestion for Asking<'a, T> {
+impl<'a, T: Transport> WithQuestion for Asking<'a, T> {
     type Output = LocalBoxFuture<'a, Result<Table, Error>>;
 
     fn with<Q: Question>(&self) -> Self::Output {
-        self.0.question::<Q>(self.1).boxed_local()
+        let Asking(room, texts) = *self;
+        async move { Ok(Table::of_question(Q::NAME, &room.answer::<Q>(texts).await?)) }.boxed_local()
     }
 }
 
@@ -60,10 +63,11 @@ impl<T: Transport> Room<'_, T> {
             ("compare", &[a]) => self.compare(a, None).await,
             ("count" | "ngrams", &[texts]) => self.count(texts).await,
             ("documents", &[texts]) => {
-                let request = Request::get("documents").query(&[("documents", texts)]);
-                Ok(Table::of(function, self.client.fetch(request).await?))
+                let request = Request::get("documents?tables=true").query(&[("documents", texts)]);
+                Ok(Table::of(function, json!(self.client.list_all(request).await?)))
             }
-            ("texts", &[texts]) => Ok(Table::of(function, self.texts(texts).await?)),
+            ("texts", &[texts]) => self.texts(texts).await,
+            ("words", &[texts]) => Ok(Table::of_words(self.answer::<WordList>(texts).await?)),
             (name, &[texts]) => {
                 with_question(name, Asking(self, texts)).ok_or_else(|| self.call.unknown())?.await
             }
@@ -71,7 +75,7 @@ impl<T: Transport> Room<'_, T> {
         }
     }
 
-    async fn question<Q: Question>(&self, texts: Option<&str>) -> Result<Table, Error> {
+    async fn answer<Q: Question>(&self, texts: Option<&str>) -> Result<Answered<Q::Answer>, Error> {
         let ask = self.call.question_on_cluster::<Q>(texts)?;
         let (mut answer, pages) = self.client.answer(&ask).await?;
 
@@ -79,64 +83,63 @@ impl<T: Transport> Room<'_, T> {
         while let Some(page) = pages.try_next().await? {
             answer.append(page);
         }
-        Ok(Table::of_question(Q::NAME, &answer))
+        Ok(answer)
+    }
+
+    async fn texts(&self, selection: Option<&str>) -> Result<Table, Error> {
+        let Answered { answer, warnings, .. } = match self.answer::<Export>(selection).await {
+            // A page must fit into the relay's memory, whereas a download is streamed.
+            Err(error) if error.is(code::TOO_LARGE) && self.call.common.mentioning.is_none() => {
+                return self.download_each(&self.call.question_on_cluster(selection)?).await;
+            }
+            answer => answer?,
+        };
+        let texts = answer.texts.into_iter().map(|text| (text.name, text.fields, text.text));
+        Ok(Table::of_texts(texts, answer.total).after(warnings))
+    }
+
+    async fn download_each(&self, ask: &Ask<Export>) -> Result<Table, Error> {
+        let selection = ask.common.documents.as_ref().map(Selection::as_str);
+        let request = Request::get("documents?copies=false").query(&[("documents", selection)]);
+        let list = self.client.list_all(request).await?;
+        let total = list.documents.len() as u64;
+
+        let mut texts = Vec::new();
+        for text in list.documents.into_iter().take(ask.rows()) {
+            let request = Request::get(format!("documents/{}/content", text.id));
+            let (_, content) = self.client.download(request).await?;
+            let content = base::headings::unmarked(&String::from_utf8_lossy(&content));
+            texts.push((text.name, text.fields, content));
+        }
+        Ok(Table::of_texts(texts.into_iter(), total).after(list.warnings))
     }
 
     async fn compare(&self, target: Option<&str>, reference: Option<&str>) -> Result<Table, Error> {
         let ask = self.call.comparison()?;
         let reference_list =
             self.call.options.reference_list.as_deref().map(|content| ("reference", content));
-        if target.is_none() && reference_list.is_none() {
-            return Err(Error::invalid("the first side is all stored texts", "select some of them"));
+        if target.is_none() && reference_list.is_none() && ask.common.mentioning.is_none() {
+            let hint = "select some of them with where, or with the option mentioning";
+            return Err(Error::invalid("the first side is all stored texts", hint));
         }
 
         let sides = Sides { target: target.unwrap_or("*"), reference, reference_list };
         Ok(Table::of_answer("compare", &self.client.compare(&ask, sides).await?))
     }
 
-    /// Submits a job, waits for it, and reads its words.
     async fn count(&self, texts: Option<&str>) -> Result<Table, Error> {
         let ask = self.call.counting(texts)?;
-        let Counting { length: sequence, min, .. } = ask.analysed.question;
-        let mode = ask.common.mode;
-        let selected = self.documents(ask.common.documents.as_ref().map(Selection::as_str)).await?;
-        let documents: Vec<_> = selected.iter().map(|text| text.id).collect();
-        if documents.is_empty() {
+        let counting = self.client.count_stored(&ask, self.client.new_job_id(), api::verify_default());
+        let (Answered { mut answer, warnings, .. }, pages) = counting.await?;
+        answer.top.append(&mut pages.try_concat().await?);
+
+        if answer.documents.is_empty() {
             return Err(Error::new(code::NOT_FOUND, "there are no texts", "add some first"));
         }
-
-        let options = api::Options { mode, top: api::top_default(), verify: api::verify_default(), sequence };
-        let id = self.client.submit(&Submission { documents, options }).await?;
-        let job = check_done(self.client.until_ended(id, |_| Ok::<_, Error>(())).await?)?;
-        if let Some(mode) = mode.filter(|mode| *mode != job.mode) {
+        if let Some(mode) = ask.common.mode.filter(|mode| *mode != answer.mode) {
             let message = format!("not all members are known to support the mode {mode}");
             return Err(Error::new(code::NOT_READY, message, "upgrade them, or use the mode unicode"));
         }
-
-        let listing = self.client.listing(id, &ask, min).await?;
-        let fetch = async || self.client.words(&listing, ask.limit.unwrap_or(u64::MAX)).await;
-        let words = self.client.retry(true, &|_| {}, fetch).await?.words;
-        let (total, unique) = job.figures.map(|figures| (figures.total, figures.unique)).unzip();
-        let answer = json!({ "words": words, "mode": job.mode, "total": total, "unique": unique });
-        Ok(Table::of("count", answer).after(ask.option_warnings()))
-    }
-
-    /// The selected texts, with one of each set of identical ones, as questions use them.
-    pub async fn documents(&self, texts: Option<&str>) -> Result<Vec<DocumentView>, Error> {
-        let request = Request::get("documents?copies=false").query(&[("documents", texts)]);
-        Ok(self.client.fetch::<DocumentList>(request).await?.documents)
-    }
-
-    async fn texts(&self, selection: Option<&str>) -> Result<Value, Error> {
-        self.call.own::<NoOptions>()?;
-        let mut texts = Vec::new();
-        for document in self.documents(selection).await? {
-            let (_, content) =
-                self.client.download(Request::get(format!("documents/{}/content", document.id))).await?;
-            let mut text = json!(document);
-            text["text"] = String::from_utf8_lossy(&content).into();
-            texts.push(text);
-        }
-        Ok([("texts", Value::Array(texts))].into_iter().collect())
+        Ok(Table::of_report(&answer).after(warnings))
     }
 }

@@ -1,17 +1,19 @@
 //! Runs a call on files, in this process.
 
-use crate::call::{NoOptions, Previewing, WithQuestion, with_question};
-use crate::{Call, Counts, Error, Rows, Table, file_error};
+use crate::call::{Previewing, WithQuestion, with_question};
+use crate::{Call, Counts, Error, Table, file_error};
 use api::code;
-use local::{Counted, ErrorKind, FileSystem, Files, Input, Refused, Text};
+use local::{Counted, ErrorKind, FileSystem, Files, Input, Refused, Side};
+use questions::export::Export;
 use questions::keywords::Reference;
-use questions::{Answer as _, Ask, Counting, Question};
-use serde_json::{Value, json};
+use questions::word_list::WordList;
+use questions::{Answer as _, Answered, Ask, Counting, Question};
+use serde_json::json;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use words::{ByCount, CountReport, Entry};
+use words::{ByCount, Entry};
 
 /// What a user passed as texts.
 pub enum Source {
@@ -77,7 +79,7 @@ impl WithQuestion for Asking<'_> {
     type Output = Result<Table, Error>;
 
     fn with<Q: Question>(&self) -> Result<Table, Error> {
-        self.0.answer::<Q>(self.1)
+        Ok(Table::of_question(Q::NAME, &self.0.answer::<Q>(self.1)?))
     }
 }
 
@@ -127,43 +129,51 @@ impl Call {
                 let records = self.own::<Previewing>()?.records.unwrap_or(texts::Preview::ROWS);
                 Ok(Table::of_previews(&files.preview(records).map_err(file_error)?))
             }
-            "texts" => {
-                self.own::<NoOptions>()?;
-                let text = |Text { name, fields, value, .. }| {
-                    let mut text = json!({ "name": name, "fields": fields });
-                    text["text"] = Value::String(value);
-                    text
-                };
-                let texts = files.read().map_err(file_error)?.into_iter().map(text).collect();
-                Ok(Table::of("texts", [("texts", Value::Array(texts))].into_iter().collect()))
-            }
+            "texts" => self.texts(files),
+            "words" => Ok(Table::of_words(self.answer::<WordList>(files)?)),
             name => with_question(name, Asking(self, files)).unwrap_or_else(|| Err(self.unknown())),
         }
     }
 
-    fn answer<Q: Question>(&self, files: &Files) -> Result<Table, Error> {
+    fn answer<Q: Question>(&self, files: &Files) -> Result<Answered<Q::Answer>, Error> {
         let answer = files.answer(&self.question_on_files::<Q>()?, |mut answer, pages| {
             for page in pages {
-                answer.append(page);
+                answer.append(page?);
             }
-            answer
+            Ok(answer)
         });
-        Ok(Table::of_question(Q::NAME, &answer.map_err(file_error)?))
+        answer.flatten().map_err(file_error)
+    }
+
+    /// Unlike the export, this keeps the order of the inputs, in which `read` joins them.
+    fn texts(&self, files: &Files) -> Result<Table, Error> {
+        let ask = self.question_on_files::<Export>()?;
+        files.select_by(&ask.common).map_err(file_error)?;
+        let texts = files.read().map_err(file_error)?;
+
+        let total = texts.len() as u64;
+        let texts = texts.into_iter().take(ask.rows());
+        Ok(Table::of_texts(texts.map(|it| (it.name, it.fields, base::headings::unmarked(&it.value))), total))
     }
 
     fn compare(&self, a: &Files, b: Option<&Files>) -> Result<Table, Error> {
         let ask = self.comparison()?;
+        let count = |files: &Files, side| Ok::<_, Error>(files.count_side(&ask, side).map_err(file_error)?.1);
+        let all = "*".into();
         let reference = match (b, &self.options.reference_list) {
-            (Some(b), None) => Reference::Count(b.count().map_err(file_error)?.table),
+            (Some(b), None) => Reference::Count(count(b, Side::All)?),
             (None, Some(list)) => Reference::List(list.clone()),
+            (None, None) if ask.common.mentioning.is_some() => {
+                Reference::Count(count(a, Side::Others(&all))?)
+            }
             _ => {
                 return Err(Error::invalid(
                     "a comparison needs one reference",
-                    "pass either other texts or a reference list",
+                    "pass either other texts or a reference list, or divide the texts with the option mentioning",
                 ));
             }
         };
-        let target = ("a".to_owned(), a.count().map_err(file_error)?.table);
+        let target = ("a".to_owned(), count(a, Side::All)?);
         let mut compared = ask.compare(target, ("b".to_owned(), reference), None).map_err(file_error)?;
 
         let mut readings = a.take_readings();
@@ -178,25 +188,21 @@ impl Call {
             return all_rows(&ask, &files.answer_count(&ask).map_err(file_error)?);
         }
 
-        let mut words = ByCount::new();
-        if ask.analysed.question.length > 1 {
-            // A report would count again whenever too many of its phrases are hidden.
-            let counted = files.answer_count(&ask).map_err(file_error)?;
-            let listed = counted.rows(ask.limit, |rows| {
-                for (phrase, count) in rows {
-                    words.add(Entry { word: &phrase, count, offset: 0 });
-                }
-            });
-            listed.map_err(file_error)?;
-            return Ok(counts(&ask, words, counted.sizes().map_err(file_error)?));
+        if ask.analysed.question.length == 1 {
+            let report = files.answer_with_report(&ask, ask.rows()).map_err(file_error)?;
+            return Ok(Table::of_report(&report).after(ask.option_warnings()));
         }
 
-        let CountReport { top, total, unique, .. } =
-            files.answer_with_report(&ask, ask.rows()).map_err(file_error)?;
-        for row in top {
-            words.add(Entry { word: row.word.as_bytes(), count: row.count, offset: 0 });
-        }
-        Ok(counts(&ask, words, [total, unique]))
+        // A report would count again whenever too many of its phrases are hidden.
+        let counted = files.answer_count(&ask).map_err(file_error)?;
+        let mut words = ByCount::new();
+        let listed = counted.rows(ask.limit, |rows| {
+            for (phrase, count) in rows {
+                words.add(Entry { word: &phrase, count, offset: 0 });
+            }
+        });
+        listed.map_err(file_error)?;
+        Ok(counts(&ask, words, counted.sizes().map_err(file_error)?))
     }
 }
 
@@ -204,10 +210,9 @@ pub(crate) fn all_rows(ask: &Ask<Counting>, counted: &Counted) -> Result<Table, 
     Ok(counts(ask, counted.sorted().map_err(file_error)?, counted.sizes().map_err(file_error)?))
 }
 
-fn counts(ask: &Ask<Counting>, words: ByCount, [total, unique]: [u64; 2]) -> Table {
-    let summary = json!({ "mode": ask.common.word_rules(), "total": total, "unique": unique });
-    let rows = Rows::Counts(Counts { words, limit: ask.rows() });
-    Table { rows, warnings: ask.option_warnings(), ..Table::of("count", summary) }
+fn counts(ask: &Ask<Counting>, words: ByCount, sizes: [u64; 2]) -> Table {
+    let counts = Counts { words, limit: ask.rows() };
+    Table::of_counts(counts, ask.common.word_rules(), sizes).after(ask.option_warnings())
 }
 
 /// An unreadable file is a warning, unless no other could be read.

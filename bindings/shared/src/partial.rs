@@ -79,6 +79,9 @@ struct Length {
     length: u8,
 }
 
+/// These options are about whole texts, of which a part may have only a piece.
+const WHOLE_TEXT_OPTIONS: [&str; 4] = ["documents", "mentioning", "by", "by_text"];
+
 impl Call {
     /// Also returns the number of texts that were read, and warnings. Unreadable files are no error, since other parts may have texts.
     pub fn partial_count(
@@ -86,6 +89,12 @@ impl Call {
         inputs: Vec<Input>,
         cancelled: &Arc<AtomicBool>,
     ) -> Result<(PartialCount, usize, Vec<String>), Error> {
+        if let Some(option) = WHOLE_TEXT_OPTIONS.into_iter().find(|option| self.has_own(option)) {
+            let message = format!("a count in parts has no option \"{option}\"");
+            let hint = "select or group the texts before you count them, or use wordraft.words";
+            return Err(Error::invalid(message, hint));
+        }
+
         let own: Length = self.own()?;
         questions::check_range("length", own.length, 1..=words::NgramLength::MAX).map_err(file_error)?;
         let length = words::NgramLength::new(own.length);

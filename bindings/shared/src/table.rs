@@ -1,5 +1,7 @@
 //! Flattens answers into tables with one value per cell, as data frames and plotting libraries expect.
 
+use local::Fields;
+use questions::word_list::FrequencyList;
 use questions::{Answer, Answered};
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
@@ -7,7 +9,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use tables::{Cell, Sheet};
 use texts::Preview;
-use words::ByCount;
+use words::{ByCount, CountReport, Entry, Mode};
 
 /// The result of a call.
 #[derive(Debug, Default, Serialize)]
@@ -76,6 +78,45 @@ impl Table {
         table
     }
 
+    /// A word list, or one for each group.
+    pub(crate) fn of_words(mut answer: Answered<FrequencyList>) -> Table {
+        if !answer.answer.grouped {
+            return Table::of_answer("words", &answer);
+        }
+
+        // A document-term matrix has millions of rows, which would take several times as much memory as JSON objects.
+        let words = std::mem::take(&mut answer.answer.words);
+        let rows = words.into_iter().map(|it| vec![it.group.into(), it.word.into(), it.count.into()]);
+        let Table { summary, warnings, .. } = Table::of_answer("words", &answer);
+        Table { summary, warnings, ..Table::new("group word count", rows.collect()) }
+    }
+
+    /// Takes the numbers of all words or phrases, and of different ones.
+    pub(crate) fn of_counts(counts: Counts, mode: Mode, [total, unique]: [u64; 2]) -> Table {
+        let summary = [("mode", json!(mode)), ("total", total.into()), ("unique", unique.into())];
+        let summary = summary.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
+        Table { rows: Rows::Counts(counts), summary, ..Table::new("word count", Vec::new()) }
+    }
+
+    pub(crate) fn of_report(report: &CountReport) -> Table {
+        let mut words = ByCount::new();
+        for row in &report.top {
+            words.add(Entry { word: row.word.as_bytes(), count: row.count, offset: 0 });
+        }
+        Table::of_counts(Counts { words, limit: usize::MAX }, report.mode, [report.total, report.unique])
+    }
+
+    /// Takes the name, the fields and the content of each text. `total` includes those beyond the limit.
+    pub(crate) fn of_texts(texts: impl Iterator<Item = (String, Fields, String)>, total: u64) -> Table {
+        let object = |(name, fields, content)| {
+            let mut text = json!({ "name": name, "fields": fields });
+            text["text"] = Value::String(content);
+            text
+        };
+        let summary = Map::from_iter([("total".to_owned(), total.into())]);
+        Table { summary, ..Table::pick(texts.map(object).collect(), "name text") }
+    }
+
     /// Flattens the answer of a function into its released columns.
     pub(crate) fn of(function: &str, answer: Value) -> Table {
         let Value::Object(mut summary) = answer else { return Table::default() };
@@ -84,7 +125,6 @@ impl Table {
             ["by", "group"].map(|name| summary.get(name).and_then(Value::as_str).map(str::to_owned));
         let mut take = |name: &str| list(summary.remove(name).unwrap_or_default());
         let table = match function {
-            "count" | "ngrams" => Table::pick(take("words"), "word count"),
             "words" => Table::pick(take("words"), "word count per_million texts dp"),
             "find" => Table::pick(take("lines"), "name at left match right"),
             "collocates" => {
@@ -105,7 +145,6 @@ impl Table {
             "parts" => Table::pick(take("parts"), "name title at total"),
             "passage" => Table::new("at text hits", take("paragraphs").iter().map(paragraph).collect()),
             "compare" => keywords(&summary.remove("typical").unwrap_or_default()),
-            "texts" => Table::pick(take("texts").into_iter().map(without_marks).collect(), "name text"),
             "documents" => documents(take("documents")),
             _ => Table::default(),
         };
@@ -189,14 +228,12 @@ fn value_of(cell: &Cell) -> Value {
     }
 }
 
-fn without_marks(mut text: Value) -> Value {
-    text["text"] = text["text"].as_str().map(base::headings::unmarked).into();
-    text
-}
-
+/// Only an earlier version has `replaced_by`, and only a table has `rows`.
 fn documents(texts: Vec<Value>) -> Table {
-    let has_versions = texts.iter().any(|text| text["replaced_by"].is_string());
-    Table::pick(texts, if has_versions { "id name kind bytes replaced_by" } else { "id name kind bytes" })
+    let mut columns = vec!["id", "name", "kind", "bytes"];
+    let is_used = |column: &&str| texts.iter().any(|text| !text[column].is_null());
+    columns.extend(["replaced_by", "rows"].into_iter().filter(is_used));
+    Table::pick(texts, &columns.join(" "))
 }
 
 fn list(value: Value) -> Vec<Value> {

@@ -61,9 +61,10 @@ impl<T: Transport> Room<'_, T> {
                 .extend(stored.refused.iter().map(|file| left_out(&file.name, &file.message, &file.hint)));
             for AddedDocument { document, notes, .. } in stored.into_documents() {
                 warnings.extend(notes.iter().map(|note| format!("{}: {note}", document.name)));
-                if pattern
-                    .as_ref()
-                    .is_some_and(|pattern| pattern.fields(input.path_of(&document.name)).is_none())
+                // In a table, the pattern applies to the name of each row.
+                if let Some(pattern) = &pattern
+                    && document.rows.is_none()
+                    && pattern.fields(input.path_of(&document.name)).is_none()
                 {
                     warnings.push(local::Note::NoFields(document.name.clone()).to_string());
                 }
@@ -95,7 +96,9 @@ impl<T: Transport> Room<'_, T> {
             ],
         };
         let given = reading.into_iter().filter_map(|(name, value)| Some((name, value?)));
-        let parameters = [("name", name.to_owned())].into_iter().chain(given).collect();
+        // By default, a relay keeps both versions of a text that has no source.
+        let asks = (!details.keep_both).then(|| ("keep_both", false.to_string()));
+        let parameters = [("name", name.to_owned())].into_iter().chain(given).chain(asks).collect();
         let open = || {
             let (mut source, name) = (input.open().map_err(file_error)?, name.to_owned());
             let piece = move || {
