@@ -63,3 +63,39 @@ fn no_layer_of_the_text_readers_imports_a_higher_one() {
     let others = ["lib", "internal", "testing", "tests", "hostile_tests"];
     check("shared/texts/src", "crate::", &["input", "records", "readers", "detection"], &others);
 }
+
+#[test]
+fn no_question_knows_how_or_where_its_texts_are_stored() {
+    let root = Workspace::find(false).unwrap().root().to_owned();
+    let forbidden = [
+        "storage",
+        "rows::",
+        "numbering",
+        "survey",
+        "holder",
+        "word_table",
+        "wordtable",
+        "row_group",
+        "rowlist",
+    ];
+    let is_for_tests = |path: &Path| {
+        path.iter().any(|part| ["testing", "testing.rs", "calibration.rs"].iter().any(|it| part == *it))
+    };
+
+    let questions = sources(&root.join("shared/questions"), "src");
+    assert!(questions.len() > 30);
+    for (path, code) in questions.iter().filter(|(path, _)| !is_for_tests(path.strip_prefix(&root).unwrap()))
+    {
+        let named = forbidden.iter().find(|word| code.to_lowercase().contains(**word));
+        assert_eq!(named, None, "{}", path.display());
+    }
+
+    for (package, unknown) in
+        [("questions", &["rows", "node", "stored"][..]), ("corpus", &["questions", "node", "stored"])]
+    {
+        let manifest = std::fs::read_to_string(root.join("shared").join(package).join("Cargo.toml")).unwrap();
+        let dependencies = manifest.split("[dev-dependencies]").next().unwrap();
+        let mut names = dependencies.lines().filter_map(|line| line.split(['.', ' ']).next());
+        assert_eq!(names.find(|name| unknown.contains(name)), None, "{package}");
+    }
+}

@@ -18,8 +18,9 @@ pub fn published() -> impl Iterator<Item = &'static str> {
 }
 
 /// The libraries that are offered.
-pub const CRATES: [&str; 13] = [
+pub const CRATES: [&str; 14] = [
     "wordraft-base",
+    "wordraft-corpus",
     "wordraft-local",
     "wordraft-measures",
     "wordraft-node",

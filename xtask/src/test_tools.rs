@@ -210,7 +210,7 @@ pub fn maturin(workspace: &Workspace) -> anyhow::Result<()> {
 
 /// Installs what checks and tests the Python package, and runs its notebook. These need Python 3.11.
 pub fn python_tools(workspace: &Workspace) -> anyhow::Result<()> {
-    const PACKAGES: [&str; 11] = [
+    const PACKAGES: [&str; 12] = [
         "dask==2026.11.0",
         "distributed==2026.11.0",
         "ipykernel==7.4.0",
@@ -222,6 +222,7 @@ pub fn python_tools(workspace: &Workspace) -> anyhow::Result<()> {
         "pyarrow==27.0.0",
         "pytest==9.2.0",
         "ruff==0.17.8",
+        "scipy==1.17.1",
     ];
     from_pypi(workspace, "python", &PACKAGES)
 }

@@ -42,8 +42,13 @@ pub fn point(folder: &Path, members: usize, link_megabytes: u64) -> Result<Strin
 
     cluster.link_megabytes = Some(link_megabytes);
     let options = JobOptions { mode: Mode::Words, top: 10, verify: 1 };
-    let Reply::Job(job) =
-        cluster.ask(Request::SubmitJob { job: None, documents, options, kind: JobKind::Words })?
+    let Reply::Job(job) = cluster.ask(Request::SubmitJob {
+        job: None,
+        documents,
+        options,
+        kind: JobKind::Words,
+        left_out: Vec::new(),
+    })?
     else {
         return Err("no job".into());
     };

@@ -209,7 +209,12 @@ impl Workload {
         let options = JobOptions { mode, top: TOP as u32, verify: 1 };
         // Without its text, the session ends with this job.
         let session = Session { step: Step::Submitting, text: Vec::new(), ..session };
-        Some(self.ask(session, Request::SubmitJob { job: None, documents, options, kind }))
+        Some(
+            self.ask(
+                session,
+                Request::SubmitJob { job: None, documents, options, kind, left_out: Vec::new() },
+            ),
+        )
     }
 
     /// `None` if a text was given up.
@@ -242,7 +247,7 @@ impl Workload {
         let options = JobOptions { mode, top: TOP as u32, verify: self.verify };
         self.ask(
             Session { step: Step::Submitting, ..session },
-            Request::SubmitJob { job: None, documents: vec![document], options, kind },
+            Request::SubmitJob { job: None, documents: vec![document], options, kind, left_out: Vec::new() },
         )
     }
 

@@ -1,35 +1,106 @@
 //! Answers an [`Ask`] from files.
 
 use crate::count::most_frequent;
-use crate::grouped::{Source, Tables};
-use crate::{Counts, Error, Files, Ngrams};
-use questions::{Answered, Ask, Counting, Hidden, Question};
+use crate::grouped::Tables;
+use crate::stream::FileStream;
+use crate::{Counts, Error, ErrorKind, Files, Ngrams};
+use corpus::selection::Selection;
+use corpus::{Corpus, Open};
+use questions::keywords::Compare;
+use questions::{Answered, Ask, Common, Counting, Hidden, Question};
 use std::borrow::Cow;
 use words::{ByCount, CountReport, Entry, NgramLength, ReportWord, Table};
+
+/// The pages of an answer that follow the first.
+pub type Pages<'a, A> = &'a mut dyn Iterator<Item = Result<Answered<A>, Error>>;
+
+/// Which of the texts in some files are one side of a comparison.
+#[derive(Clone, Copy, Debug)]
+pub enum Side<'a> {
+    /// All of them.
+    All,
+    /// Those that are selected.
+    Selected(&'a Selection),
+    /// The others that have the fields which the selection compares. If it selects all texts, they are those without a hit of
+    /// [`Common::mentioning`].
+    Others(&'a Selection),
+}
+
+impl Open for Files {
+    type Error = Error;
+
+    fn open<T>(&self, ask: impl FnOnce(&Corpus<'_>) -> Result<T, corpus::Error>) -> Result<T, Error> {
+        Ok(ask(&Corpus::of_stream(&FileStream(self), self.settings.mode))?)
+    }
+}
 
 impl Files {
     /// Passes the first page of the answer to `take`, with those that follow.
     pub fn answer<Q: Question, T>(
         &self,
         ask: &Ask<Q>,
-        take: impl FnOnce(Answered<Q::Answer>, &mut dyn Iterator<Item = Answered<Q::Answer>>) -> T,
+        take: impl FnOnce(Answered<Q::Answer>, Pages<'_, Q::Answer>) -> T,
     ) -> Result<T, Error> {
-        let selection = ask.common.documents.as_ref();
-        let corpus = if self.has_row_groups() {
-            Source::Tables(Box::new(Tables::read(self, selection)?))
-        } else {
-            self.select(selection)?;
-            Source::Files(self)
+        let mut take = Some(take);
+        let mut taken = None;
+        self.lend(&ask.common, &mut |corpus| {
+            ask.answer_in_pages(corpus, &mut |mut first, more| {
+                first.warn(self.take_warnings());
+                taken = take.take().map(|take| take(first, &mut more.map(|page| Ok(page?))));
+            })
+        })?;
+        Ok(taken.expect("every answer has a first page"))
+    }
+
+    fn lend(
+        &self,
+        common: &Common,
+        work: &mut dyn FnMut(&Corpus<'_>) -> Result<(), corpus::Error>,
+    ) -> Result<(), Error> {
+        if self.has_row_groups() {
+            return Ok(work(&Tables::read(self, common)?.corpus())?);
+        }
+        self.select_by(common)?;
+        Open::open(self, work)
+    }
+
+    /// The word list of one side of a comparison. The others may also get a name.
+    pub fn count_side(&self, ask: &Ask<Compare>, side: Side<'_>) -> Result<(Option<String>, Table), Error> {
+        let mut name = None;
+        let mut search = ask.common.mentioning.as_deref();
+        match side {
+            Side::All => self.select(None)?,
+            Side::Selected(selection) => self.select(Some(selection))?,
+            Side::Others(selection) => {
+                name = self.select_others(selection)?;
+                if let Some(search) =
+                    search.take_if(|_| self.chosen.lock().as_ref().is_some_and(|it| it.texts.is_empty()))
+                {
+                    name = Some(format!("texts that do not mention {search}"));
+                    self.select(None)?;
+                    if !self.divide_by(search, false)? {
+                        let message = format!("all texts mention \"{search}\", so there are no others");
+                        return Err(Error::new(
+                            ErrorKind::Invalid,
+                            message,
+                            "search for something rarer, or name the other texts",
+                        ));
+                    }
+                }
+            }
+        }
+        search.iter().try_for_each(|search| self.keep_mentioning(search))?;
+
+        let table = match NgramLength::new(ask.analysed.analysis.length()) {
+            Some(length) => self.ngrams(length)?.table()?,
+            None => self.count()?.table,
         };
-        ask.answer_in_pages(&corpus, |mut first, more| {
-            first.warn(self.take_warnings());
-            take(first, more)
-        })
+        Ok((name, table))
     }
 
     /// Counts words or phrases.
     pub fn answer_count(&self, ask: &Ask<Counting>) -> Result<Counted, Error> {
-        self.select(ask.common.documents.as_ref())?;
+        self.select_by(&ask.common)?;
         let entries = match NgramLength::new(ask.analysed.question.length) {
             Some(length) => Entries::Phrases(Box::new(self.ngrams(length)?)),
             None => Entries::Words(self.count()?),
@@ -44,7 +115,7 @@ impl Files {
             return self.answer_count(ask)?.report(top);
         }
 
-        self.select(ask.common.documents.as_ref())?;
+        self.select_by(&ask.common)?;
         let mut report = self.report(top)?;
         report.top.retain(|word| word.count >= min);
         Ok(report)

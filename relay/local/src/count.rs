@@ -2,8 +2,9 @@
 
 use crate::pieces::{Claim, Pieces};
 use crate::{Error, Files, Input, Text, at_once, on_threads};
+use corpus::MergedCounts;
 use parking_lot::Mutex;
-use questions::{Hidden, MergedCounts};
+use questions::Hidden;
 use words::{
     CountReport, CountedWord, EdgeMerger, Mode, Overview, ReportDocument, Sums, Table, ThreadCounter, Top,
     Totals, WordCounts,
@@ -14,6 +15,8 @@ pub struct Counts {
     /// Every word with its frequency.
     pub table: Table,
     texts: Vec<Text<Counted>>,
+    /// See [`Files::table_names`].
+    tables: Option<Vec<String>>,
 }
 
 struct Counted {
@@ -23,7 +26,7 @@ struct Counted {
 
 impl Counts {
     pub(crate) fn of_table(table: Table) -> Counts {
-        Counts { table, texts: Vec::new() }
+        Counts { table, texts: Vec::new(), tables: None }
     }
 
     /// The totals, and the `top` most frequent words that are not hidden.
@@ -32,7 +35,7 @@ impl Counts {
         if !hidden.is_empty() {
             overview.top = self.top(top, hidden);
         }
-        word_report(self.table.mode(), &overview, &self.texts)
+        of_tables(word_report(self.table.mode(), &overview, &self.texts), self.tables.clone())
     }
 
     /// The `limit` most frequent words that are not hidden.
@@ -61,7 +64,7 @@ impl Files {
     /// Counts every word.
     pub fn count(&self) -> Result<Counts, Error> {
         let (words, texts) = self.count_words(true)?;
-        Ok(Counts { table: words.into_table(&at_once), texts })
+        Ok(Counts { table: words.into_table(&at_once), texts, tables: self.table_names() })
     }
 
     /// Counts the texts as parts of one. Merge the tables of all parts, then call [`Table::rejoin_hyphenated`].
@@ -72,7 +75,15 @@ impl Files {
     /// The same as [`Counts::report`], but faster, because it does not sort all words.
     pub fn report(&self, top: usize) -> Result<CountReport, Error> {
         let (words, texts) = self.count_words(true)?;
-        Ok(word_report(self.settings.mode, &words.overview(top, &at_once), &texts))
+        Ok(of_tables(
+            word_report(self.settings.mode, &words.overview(top, &at_once), &texts),
+            self.table_names(),
+        ))
+    }
+
+    /// The names of the files, if they are read by rows. A report names those, and not each row.
+    pub(crate) fn table_names(&self) -> Option<Vec<String>> {
+        self.reads_rows().then(|| self.inputs.iter().map(|input| input.name().to_owned()).collect())
     }
 
     /// Counts only the words, lines and bytes of each text, which is as fast as reading it.
@@ -123,6 +134,13 @@ pub(crate) fn report<T>(
     let per_document = texts.iter().filter(|_| texts.len() > 1).zip(totals).map(document).collect();
     let paths = texts.iter().map(|text| text.path.clone()).collect();
     CountReport { per_document, ..CountReport::of(mode, paths, overview) }
+}
+
+pub(crate) fn of_tables(report: CountReport, tables: Option<Vec<String>>) -> CountReport {
+    match tables {
+        Some(documents) => CountReport { documents, per_document: Vec::new(), ..report },
+        None => report,
+    }
 }
 
 fn word_report(mode: Mode, overview: &Overview, texts: &[Text<Counted>]) -> CountReport {

@@ -64,7 +64,7 @@ impl From<questions::Error> for Error {
             questions::ErrorKind::NotFound => ErrorKind::NotFound,
             questions::ErrorKind::TooLarge => ErrorKind::Failed,
         };
-        Error::new(kind, error.message, error.hint)
+        error.cause().cloned().unwrap_or_else(|| Error::new(kind, error.message, error.hint))
     }
 }
 

@@ -123,7 +123,7 @@ impl Files {
         self.for_each_position(make, |_, made| end(made))
     }
 
-    fn for_each_position<M, T: Send>(
+    pub(crate) fn for_each_position<M, T: Send>(
         &self,
         make: impl Fn(&Input, &Pieces, usize) -> Result<M, Error> + Sync,
         end: impl Fn(Position, M) -> T + Sync,

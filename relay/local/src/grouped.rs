@@ -1,192 +1,130 @@
-//! Files that are read by rows, as the corpus of a question. They are read once, into the same row groups that a cluster stores.
+//! Files that are read by rows, as the [`Store`] of a corpus. They are read once, into the same row groups that a cluster stores.
 
 mod reading;
 
-use crate::corpus::no_field;
-use crate::extract::Position;
-use crate::selection::{TextsOfTerm, not_found, texts_and_rows_of};
-use crate::{Error, Fields, Files, Text, on_threads};
-use base::paths::last_part;
+use crate::selection::Listed;
+use crate::stream::FileStream;
+use crate::{Error, Fields, Files, Text};
+use base::ids::Hash;
 use bytes::Bytes;
-use parking_lot::Mutex;
-use questions::fields::{normalised, value_of};
-use questions::row_groups::{GroupReader, RowList, Rows};
-use questions::selection::{Selection, nothing_selected};
-use questions::{Corpus, Scan, Spool};
-use search::Segment;
+use corpus::fields::value_of;
+use corpus::storage::{Chunk, Item, Machine, Reads, RowList, Source, Store};
+use corpus::{Content, Corpus, Texts};
+use questions::{Common, mentions, nothing_mentions};
 use search::collation::name_key;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use words::{Mode, Table};
-
-/// One type for both, so that each question is compiled once.
-pub enum Source<'a> {
-    Files(&'a Files),
-    Tables(Box<Tables<'a>>),
-}
 
 pub struct Tables<'a> {
-    files: &'a Files,
+    files: FileStream<'a>,
     /// The selected texts that are not rows, by name.
-    texts: Vec<Text<Vec<u8>>>,
+    texts: Vec<Text<Bytes>>,
     /// Those of all such texts.
     fields: Vec<Fields>,
-    rows: Option<Rows>,
+    list: Arc<RowList>,
+    /// Whether the row in each slot is selected.
+    rows: Vec<bool>,
     /// The encoded texts of each group.
     groups: Vec<Bytes>,
 }
 
 impl<'a> Tables<'a> {
-    pub fn read(files: &'a Files, selection: Option<&Selection>) -> Result<Tables<'a>, Error> {
+    /// Reads the files, and selects among their texts and rows.
+    pub fn read(files: &'a Files, common: &Common) -> Result<Tables<'a>, Error> {
         let reading::Read { mut texts, tables, groups } = reading::read(files)?;
         let list = Arc::new(RowList::new(tables));
         let fields = texts.iter().map(|text| text.fields.clone()).collect();
 
         let mut rows = vec![true; list.len()];
-        if let Some(selection) = selection {
-            let mut is_selected;
-            (is_selected, rows) = select(selection, &texts, &list, &mut files.warnings.lock())
-                .map(|(texts, rows)| (texts.into_iter(), rows))?;
-            texts.retain(|_| is_selected.next() == Some(true));
+        if let Some(selection) = &common.documents {
+            let mut matches = Listed { texts: &texts, rows: &list }.select(selection)?;
+            files.warnings.lock().append(&mut matches.remarks.warnings);
+            rows = matches.rows;
+            retain(&mut texts, matches.texts);
         }
         texts.sort_by_cached_key(|text| name_key(&text.name));
 
-        let names: Vec<_> = texts.iter().map(|text| (text.name.as_str(), None)).collect();
-        let rows = Some(Rows::new(list, &rows, &names)).filter(|rows| !rows.is_empty());
-        files.texts_read.store(texts.len() + rows.as_ref().map_or(0, Rows::len), Ordering::Relaxed);
-        Ok(Tables { files, texts, fields, rows, groups })
-    }
-}
-
-/// Whether each text and each row is selected.
-fn select(
-    selection: &Selection,
-    texts: &[Text<Vec<u8>>],
-    list: &RowList,
-    warnings: &mut Vec<String>,
-) -> Result<(Vec<bool>, Vec<bool>), Error> {
-    let listed = |(text, own): (usize, &Text<Vec<u8>>)| Text {
-        path: own.path.clone(),
-        name: own.name.clone(),
-        fields: own.fields.clone(),
-        value: Position { input: 0, text },
-    };
-    let all: Vec<Text<Position>> = texts.iter().enumerate().map(listed).collect();
-
-    let ends: Vec<String> =
-        selection.possible_names().iter().map(|name| normalised(last_part(name))).collect();
-    let slots = list.with_ends(&ends.iter().map(String::as_str).collect::<Vec<_>>());
-    let row = |slot| {
-        let questions::Text { id, name, .. } = list.text(slot);
-        Text { path: id, name, fields: Fields::new(), value: Position { input: 1, text: slot as usize } }
-    };
-    let named_rows: Vec<Text<Position>> = slots.into_iter().map(row).collect();
-
-    let mut selected = [vec![false; texts.len()], vec![false; list.len()]];
-    for TextsOfTerm { texts, rows, .. } in
-        texts_and_rows_of(selection, &all, Some((list, &named_rows)), warnings)?
-    {
-        texts.iter().for_each(|text| selected[text.input][text.text] = true);
-        selected[1].iter_mut().zip(rows).for_each(|(all, own)| *all |= own);
-    }
-    if !selected.iter().any(|selected| selected.contains(&true)) {
-        return Err(not_found(nothing_selected(selection.as_str(), &std::mem::take(warnings))));
-    }
-    Ok(selected.into())
-}
-
-impl Source<'_> {
-    fn files(&self) -> &Files {
-        match self {
-            Source::Files(files) => files,
-            Source::Tables(tables) => tables.files,
+        let mut tables = Tables { files: FileStream(files), texts, fields, list, rows, groups };
+        if let Some(search) = common.mentioning.as_ref().filter(|_| tables.len() > 0) {
+            tables.keep_mentioning(search)?;
         }
-    }
-}
-
-impl Corpus for Source<'_> {
-    type Error = Error;
-    type Count = Table;
-
-    fn mode(&self) -> Mode {
-        self.files().mode()
+        files.texts_read.store(tables.len(), Ordering::Relaxed);
+        Ok(tables)
     }
 
-    fn scan<S: Send + Sync, T: Send>(
-        &self,
-        scan: &Scan,
-        begin: impl Fn(Option<usize>) -> S + Sync,
-        add: impl Fn(&S, &Segment) -> Result<(), questions::Error> + Sync,
-        end: impl Fn(S) -> Result<T, questions::Error> + Sync,
-    ) -> Result<Vec<(questions::Text, T)>, Error> {
-        let Source::Tables(tables) = self else { return self.files().scan(scan, begin, add, end) };
-        let mut results = Vec::new();
-        for Text { path, name, fields, value } in &tables.texts {
-            let state = begin(None);
-            add(&state, &Segment::whole(value.clone()))?;
-            results.push((
-                questions::Text {
-                    id: path.clone(),
-                    name: name.clone(),
-                    fields: Arc::new(fields.clone()),
-                    content: None,
-                },
-                end(state)?,
-            ));
+    fn len(&self) -> usize {
+        self.texts.len() + self.rows.iter().filter(|is_selected| **is_selected).count()
+    }
+
+    fn keep_mentioning(&mut self, search: &str) -> Result<(), Error> {
+        let corpus = self.corpus();
+        let has_hit = mentions(&corpus, search)?;
+        let mut texts = vec![false; self.texts.len()];
+        let mut rows = vec![false; self.rows.len()];
+        for (item, has_hit) in corpus.texts()?.numbering().items().zip(has_hit) {
+            match item {
+                Item::Text(text) => texts[text] = has_hit,
+                Item::Row(slot) => rows[slot as usize] = has_hit,
+            }
         }
-        Ok(results)
+
+        self.rows = rows;
+        retain(&mut self.texts, texts);
+        if self.len() == 0 { Err(nothing_mentions(search).into()) } else { Ok(()) }
     }
 
-    fn check_rereadable(&self) -> Result<(), Error> {
-        if let Source::Files(files) = self { files.check_rereadable() } else { Ok(()) }
-    }
-
-    fn bytes(&self) -> Option<u64> {
-        self.files().bytes()
-    }
-
-    fn values_everywhere(&self, name: &str) -> Vec<String> {
-        let Source::Tables(tables) = self else { return self.files().values_everywhere(name) };
-        tables.fields.iter().filter_map(|fields| value_of(fields, name).cloned()).collect()
-    }
-
-    fn spool(&self) -> Box<dyn Spool> {
-        self.files().spool()
-    }
-
-    fn field(&self, name: &str) -> Result<Vec<Option<String>>, Error> {
-        let Source::Tables(tables) = self else { return self.files().field(name) };
-        let values: Vec<_> = tables.texts.iter().map(|text| value_of(&text.fields, name).cloned()).collect();
-        let has_texts = !values.is_empty() || tables.rows.is_some();
-        if has_texts
-            && values.iter().all(Option::is_none)
-            && !self.rows().is_some_and(|rows| rows.has_field(name))
-        {
-            return Err(no_field(name));
-        }
-        Ok(values)
-    }
-
-    fn rows(&self) -> Option<&Rows> {
-        if let Source::Tables(tables) = self { tables.rows.as_ref() } else { None }
-    }
-
-    fn read_groups(&self, groups: &[usize], read: GroupReader<'_>) -> Result<(), Error> {
-        let Source::Tables(tables) = self else { return Ok(()) };
-        let threads = tables.files.threads.min(groups.len());
-        let rest = Mutex::new(groups.iter());
-
-        let work = |_| -> Result<(), Error> {
-            let mut outcome = Ok(());
-            let next = || {
-                // It reports no further progress, but can be cancelled.
-                outcome = tables.files.advance(&[]);
-                let group = *rest.lock().next().filter(|_| outcome.is_ok())?;
-                Some((group, tables.groups[group].clone()))
-            };
-            read(&mut std::iter::from_fn(next))?;
-            outcome
+    pub fn corpus(&self) -> Corpus<'_> {
+        let single = |Text { path, name, fields, value }: &Text<Bytes>| {
+            let mut content = Content::default();
+            content.add(0, Hash::of(value), value.len() as u64);
+            corpus::Text {
+                id: path.clone(),
+                name: name.clone(),
+                fields: Arc::new(fields.clone()),
+                bytes: content.bytes,
+                content: Some(content).filter(|content| content.bytes > 0),
+                part: None,
+            }
         };
-        on_threads(0..threads, work).into_iter().collect()
+        let texts = Texts::new(self.texts.iter().map(single).collect(), &self.list, &self.rows);
+        Corpus::of_store(self, texts, self.files.0.settings.mode)
+    }
+
+    /// It reports no further progress, but can be cancelled.
+    fn checkpoint(&self) -> Result<(), corpus::Error> {
+        self.files.0.advance(&[]).map_err(corpus::Error::of_storage)
+    }
+}
+
+fn retain<T>(items: &mut Vec<T>, are_kept: Vec<bool>) {
+    let mut are_kept = are_kept.into_iter();
+    items.retain(|_| are_kept.next() == Some(true));
+}
+
+impl Source for Tables<'_> {
+    fn machine(&self) -> &dyn Machine {
+        &self.files
+    }
+
+    fn values_everywhere(&self, field: &str) -> Vec<String> {
+        self.fields.iter().filter_map(|fields| value_of(fields, field).cloned()).collect()
+    }
+
+    fn no_field(&self, message: String) -> corpus::Error {
+        self.files.no_field(message)
+    }
+}
+
+impl Store for Tables<'_> {
+    fn chunks(&self, texts: &[usize], _: u64) -> Reads<'_, Chunk> {
+        let chunk =
+            |text: usize| Chunk { text, offset: 0, bytes: self.texts[text].value.clone(), is_last: true };
+        let texts = texts.to_vec();
+        Box::new(texts.into_iter().map(move |text| self.checkpoint().map(|()| chunk(text))))
+    }
+
+    fn groups(&self, groups: &[usize]) -> Reads<'_, Bytes> {
+        let groups = groups.to_vec();
+        Box::new(groups.into_iter().map(|group| self.checkpoint().map(|()| self.groups[group].clone())))
     }
 }

@@ -1,10 +1,14 @@
 #![doc = include_str!("../README.md")]
 #![warn(missing_docs)]
 
+/// The guide's example of a new question is compiled and run with this crate's tests.
+#[cfg(doctest)]
+#[doc = include_str!("../../../CONTRIBUTING.md")]
+struct Contributing;
+
 mod ask;
 #[cfg(any(unix, windows))]
 mod clock;
-mod corpus;
 mod count;
 mod decoding;
 mod error;
@@ -20,11 +24,11 @@ mod pieces;
 mod read_at;
 mod selection;
 mod stop_words;
+mod stream;
 
-pub use ask::Counted;
+pub use ask::{Counted, Pages, Side};
 #[cfg(any(unix, windows))]
 pub use clock::time_with_sleep;
-pub use corpus::value_of;
 pub use count::Counts;
 pub use error::{Error, ErrorKind, Note, Refused};
 pub use extract::Text;
@@ -34,6 +38,7 @@ pub use name_fields::NamePattern;
 pub use ngrams::Ngrams;
 pub use paths::{Disk, FileSystem, FolderEntry, URL_HINT, expand, is_url};
 pub use stop_words::{stop_list, stop_list_names, stop_lists, stop_words};
+pub use stream::value_of;
 pub use {questions, texts, words};
 
 use parking_lot::Mutex;
@@ -83,8 +88,8 @@ pub struct Files {
     readings: Mutex<Readings>,
     refused: Mutex<Vec<Refused>>,
     texts_read: AtomicUsize,
-    /// The fields of each text of the last scan.
-    fields: Mutex<Vec<Arc<Fields>>>,
+    /// Of the texts of a question's last pass, in the order of their names.
+    positions: Mutex<Vec<extract::Position>>,
     /// `None` if all texts are read.
     chosen: Mutex<Option<Arc<selection::Chosen>>>,
 }
@@ -105,7 +110,7 @@ impl Files {
             readings: Mutex::default(),
             refused: Mutex::default(),
             texts_read: AtomicUsize::new(0),
-            fields: Mutex::default(),
+            positions: Mutex::default(),
             chosen: Mutex::default(),
         }
     }

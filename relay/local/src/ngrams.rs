@@ -33,6 +33,7 @@ pub struct Ngrams {
     length: NgramLength,
     /// With the numbers that the counters know them by.
     texts: Vec<Text<u32>>,
+    tables: Option<Vec<String>>,
 }
 
 impl Files {
@@ -59,7 +60,17 @@ impl Files {
         let (numbers, count): (Vec<u32>, _) = (texts.iter().map(|text| text.value).collect(), counters.len());
         let counters = counters.into_iter().map(|(_, counter)| counter).collect();
         let found = NgramPartitions::on_pool(counters, &numbers, &at_once);
-        Ok(Ngrams { found, spill, parts, counters: count, threads: self.threads, mode, length, texts })
+        Ok(Ngrams {
+            found,
+            spill,
+            parts,
+            counters: count,
+            threads: self.threads,
+            mode,
+            length,
+            texts,
+            tables: self.table_names(),
+        })
     }
 }
 
@@ -72,8 +83,8 @@ impl Ngrams {
     /// The totals, and the `top` most frequent n-grams that are not hidden.
     pub fn report(&self, top: usize, hidden: &Hidden) -> Result<CountReport, Error> {
         let (overview, totals) = self.overview(top, hidden)?;
-        Ok(count::report(self.mode, &overview, &self.texts, totals.into_iter())
-            .of_ngrams(Some(self.length.get())))
+        let report = count::report(self.mode, &overview, &self.texts, totals.into_iter());
+        Ok(count::of_tables(report, self.tables.clone()).of_ngrams(Some(self.length.get())))
     }
 
     fn overview(&self, top: usize, hidden: &Hidden) -> Result<(Overview, Vec<Totals>), Error> {

@@ -1,11 +1,14 @@
 //! Selects some of the texts in files. A text's name and fields are known only once it has been read, so that takes a pass of its own.
 
 use crate::extract::Position;
+use crate::stream::FileStream;
 use crate::{Error, ErrorKind, Fields, Files, Refused, Text};
-use base::paths::is_end;
-use questions::fields::normalised;
-use questions::row_groups::RowList;
-use questions::selection::{RoomFields, Selection, Term, UsedFields, nothing_selected};
+use corpus::selection::{
+    Choice, Entry, Inventory, Member, Purpose, Remarks, Selection, nothing_selected, select,
+};
+use corpus::storage::RowList;
+use corpus::{Corpus, Unlimited};
+use questions::{Common, mentions, nothing_mentions};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -35,10 +38,36 @@ impl Files {
         }
     }
 
+    /// Makes later calls read only the texts that the options of a request select.
+    pub fn select_by(&self, common: &Common) -> Result<(), Error> {
+        self.select(common.documents.as_ref())?;
+        common.mentioning.iter().try_for_each(|search| self.keep_mentioning(search))
+    }
+
     /// Makes later calls read only the texts that are not selected, but have the fields that the selection compares. Returns a name for
     /// them, if it compares any.
     pub fn select_others(&self, selection: &Selection) -> Result<Option<String>, Error> {
         self.choose(selection, false)
+    }
+
+    /// Narrows the selected texts to those with a hit of a search. See [`Common::mentioning`].
+    pub fn keep_mentioning(&self, search: &str) -> Result<(), Error> {
+        if self.divide_by(search, true)? { Ok(()) } else { Err(nothing_mentions(search).into()) }
+    }
+
+    /// Keeps the selected texts that have a hit, or else those that have none. Returns false if that has left none of them.
+    pub(crate) fn divide_by(&self, search: &str, keeps_hits: bool) -> Result<bool, Error> {
+        self.check_second_pass("the option mentioning needs")?;
+        let has_hit = mentions(&Corpus::of_stream(&FileStream(self), self.settings.mode), search)?;
+        let positions = std::mem::take(&mut *self.positions.lock());
+        let kept = positions.iter().zip(has_hit).filter(|(_, has_hit)| *has_hit == keeps_hits);
+        let texts: BTreeSet<Position> = kept.map(|(position, _)| *position).collect();
+        let has_texts = !texts.is_empty() || positions.is_empty();
+
+        let mut chosen = self.chosen.lock();
+        let fields = chosen.as_ref().map(|chosen| chosen.fields.clone()).unwrap_or_default();
+        *chosen = Some(Arc::new(Chosen { texts, refused: self.take_refused(), fields }));
+        Ok(has_texts)
     }
 
     fn choose(&self, selection: &Selection, wants_matches: bool) -> Result<Option<String>, Error> {
@@ -47,24 +76,15 @@ impl Files {
         let texts = self.list()?;
         *self.readings.lock() = Default::default();
 
-        let mut warnings = Vec::new();
-        let terms = texts_and_rows_of(selection, &texts, None, &mut warnings)?;
-        let mut matches = BTreeSet::new();
-        let mut used = UsedFields::default();
-        for term in terms {
-            matches.extend(term.texts);
-            used.add(term.fields);
-        }
-        if matches.is_empty() {
-            return Err(not_found(nothing_selected(selection.as_str(), &warnings)));
-        }
+        let mut matches = Listed { texts: &texts, rows: &RowList::default() }.select(selection)?;
         if wants_matches {
-            self.warnings.lock().append(&mut warnings);
+            self.warnings.lock().append(&mut matches.remarks.warnings);
         }
 
-        let wanted = texts.iter().filter(|text| matches.contains(&text.value) == wants_matches);
-        let mut wanted: Vec<_> = wanted.map(|text| (text.value, &text.fields)).collect();
-        let name = if wants_matches { None } else { used.narrow(&mut wanted, None, &mut []) };
+        let wanted = texts.iter().zip(matches.texts).filter(|(_, is_match)| *is_match == wants_matches);
+        let mut wanted: Vec<_> = wanted.map(|(text, _)| (text.value, &text.fields)).collect();
+        let name =
+            if wants_matches { None } else { matches.remarks.used_fields.narrow(&mut wanted, None, &mut []) };
 
         let wanted = wanted.into_iter().map(|(position, _)| position).collect();
         let fields = texts.into_iter().map(|text| text.fields).collect();
@@ -73,91 +93,97 @@ impl Files {
     }
 }
 
-fn is_called(text: &Text<Position>, name: &str) -> bool {
-    let name = normalised(name);
-    is_end(&name, &normalised(&text.name)) || is_end(&name, &normalised(&text.path))
+/// The texts and rows that were found in files.
+pub(crate) struct Listed<'a, T> {
+    pub texts: &'a [Text<T>],
+    pub rows: &'a RowList,
 }
 
-/// What one alternative of a selection stands for.
-pub(crate) struct TextsOfTerm {
-    pub texts: Vec<Position>,
-    /// By slot. Empty if it names texts.
+/// Whether each text and each row is selected.
+pub(crate) struct Matches {
+    pub texts: Vec<bool>,
     pub rows: Vec<bool>,
-    /// The fields that its conditions compare.
-    pub fields: BTreeSet<String>,
+    pub remarks: Remarks,
 }
 
-/// The rows in groups, and those of them that the selection may name.
-type Rows<'a> = Option<(&'a RowList, &'a [Text<Position>])>;
+impl<T> Listed<'_, T> {
+    /// Fails if nothing is selected.
+    pub fn select(&self, selection: &Selection) -> Result<Matches, Error> {
+        let mut texts = vec![false; self.texts.len()];
+        let mut rows = vec![false; self.rows.len()];
+        let remarks = select(self, selection, Purpose::Reading, &Unlimited, &mut |choice| {
+            let members = match choice {
+                Choice::Id(member) => vec![member],
+                Choice::Name(_, members) => members,
+                Choice::All => (0..texts.len())
+                    .map(Member::Text)
+                    .chain((0..self.rows.tables().len()).map(Member::Table))
+                    .collect(),
+                Choice::Met { texts, rows: met } => {
+                    rows.iter_mut().zip(met).for_each(|(all, own)| *all |= own);
+                    texts.into_iter().map(Member::Text).collect()
+                }
+            };
+            for member in members {
+                match member {
+                    Member::Text(text) => texts[text] = true,
+                    Member::Row(slot) => rows[slot as usize] = true,
+                    Member::Table(table) => rows[self.rows.slots_of_table(table)].fill(true),
+                }
+            }
+            Ok(())
+        })?;
 
-pub(crate) fn texts_and_rows_of(
-    selection: &Selection,
-    all: &[Text<Position>],
-    rows: Rows<'_>,
-    warnings: &mut Vec<String>,
-) -> Result<Vec<TextsOfTerm>, Error> {
-    let terms = selection.terms(&|name| called(name, all, rows).next().is_some());
-    terms.iter().map(|term| texts_of(term, all, rows, warnings)).collect()
-}
-
-fn called<'a>(
-    name: &str,
-    all: &'a [Text<Position>],
-    rows: Rows<'a>,
-) -> impl Iterator<Item = &'a Text<Position>> {
-    all.iter().chain(rows.into_iter().flat_map(|(_, named)| named)).filter(move |text| is_called(text, name))
-}
-
-/// As on a cluster, a whole name comes first, then the end of a path, and then conditions.
-fn texts_of(
-    term: &Term,
-    all: &[Text<Position>],
-    rows: Rows<'_>,
-    warnings: &mut Vec<String>,
-) -> Result<TextsOfTerm, Error> {
-    let name = &term.name;
-    let positions = |texts: Vec<&Text<Position>>| texts.iter().map(|text| text.value).collect();
-    let mut named: Vec<_> = called(name, all, rows).collect();
-    if named.iter().any(|text| text.name == *name) {
-        named.retain(|text| text.name == *name);
-    }
-    if named.iter().any(|text| text.name != named[0].name) {
-        return Err(Error::new(
-            ErrorKind::Invalid,
-            format!("several texts are called \"{name}\""),
-            "write more of the path",
-        ));
-    }
-    if !named.is_empty() {
-        return Ok(TextsOfTerm { texts: positions(named), rows: Vec::new(), fields: BTreeSet::new() });
-    }
-
-    let list = rows.map(|(list, _)| list);
-    let mut rows = vec![true; list.map_or(0, RowList::len)];
-    let mut matching: Vec<_> = all.iter().collect();
-    if term.is_all() {
-        return Ok(TextsOfTerm { texts: positions(matching), rows, fields: BTreeSet::new() });
-    }
-
-    let Some(conditions) = &term.conditions else {
-        return Err(not_found(format!("there is no text called \"{name}\"")));
-    };
-    let of_texts: Vec<&Fields> = all.iter().map(|text| &text.fields).collect();
-    let all_fields = RoomFields { texts: &of_texts, rows: list };
-    for condition in conditions {
-        let field = all_fields.field_of(condition);
-        if !all_fields.has(field) {
-            return Err(not_found(format!("no text has the field \"{field}\"")));
+        if !texts.contains(&true) && !rows.contains(&true) {
+            return Err(not_found(nothing_selected(selection.as_str(), &remarks.warnings)));
         }
-        let own: Vec<&Fields> = matching.iter().map(|text| &text.fields).collect();
-        let mut met = all_fields.test(condition, (&own, &|_| true), &mut rows, warnings)?.into_iter();
-        matching.retain(|_| met.next() == Some(true));
+        Ok(Matches { texts, rows, remarks })
     }
-    let fields = conditions.iter().map(|condition| all_fields.field_of(condition).to_owned()).collect();
-    Ok(TextsOfTerm { texts: positions(matching), rows, fields })
 }
 
-pub(crate) fn not_found(message: String) -> Error {
+impl<T> Inventory for Listed<'_, T> {
+    fn texts(&self) -> Vec<Entry<'_>> {
+        let texts = self.texts.iter();
+        texts
+            .map(|text| Entry {
+                name: &text.name,
+                path: Some(&text.path),
+                fields: Some(&text.fields),
+                label: None,
+                counts: true,
+            })
+            .collect()
+    }
+
+    fn tables(&self) -> Vec<Entry<'_>> {
+        let tables = self.rows.tables().iter();
+        tables
+            .map(|it| Entry {
+                name: &it.table.name,
+                path: it.path.as_deref(),
+                fields: None,
+                label: None,
+                counts: false,
+            })
+            .collect()
+    }
+
+    fn rows(&self) -> &RowList {
+        self.rows
+    }
+
+    fn no_text(&self, message: String, nearest: Option<&str>) -> corpus::Error {
+        let mut error = not_found(message);
+        error.hint.insert_str(0, &nearest.map(|name| format!("is it \"{name}\"? ")).unwrap_or_default());
+        corpus::Error::of_storage(error)
+    }
+
+    fn no_field(&self, message: String) -> corpus::Error {
+        corpus::Error::of_storage(not_found(message))
+    }
+}
+
+fn not_found(message: String) -> Error {
     let hint = "a text is named after its file. It gets fields from that name with the option fields, or from its table with the option rows";
     Error::new(ErrorKind::NotFound, message, hint)
 }
@@ -184,7 +210,10 @@ mod tests {
             ("year>1901, a/Ash 1901.txt", Ok("13")),
             ("Birch 1950.txt", Ok("3")),
             ("*", Ok("123")),
-            ("Ash 1901.txt", Err("several texts are called \"Ash 1901.txt\"")),
+            (
+                "Ash 1901.txt",
+                Err("several texts are called \"Ash 1901.txt\": \"a/Ash 1901.txt\", \"b/Ash 1901.txt\""),
+            ),
             ("Elm", Err("there is no text called \"Elm\"")),
             ("auhtor!=Ash", Err("no text has the field \"auhtor\"")),
             ("year=1900", Err("no text has year=1900")),

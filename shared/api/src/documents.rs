@@ -11,7 +11,7 @@ use words::CountReport;
 type TextFields = BTreeMap<String, String>;
 
 /// In a selection, this name stands for the label of the table from which a text or a row was read.
-pub const TABLE_CONDITION: &str = "[wordraft] table";
+pub use questions::selection::TABLE_CONDITION;
 
 /// A stored text. Times are in microseconds since the Unix epoch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -79,6 +79,12 @@ pub struct OtherVersions {
     pub replaced: Vec<DocumentId>,
     /// Those that still count: they may have another source, or this link may not change them.
     pub kept: Vec<DocumentId>,
+    /// The number of rows that a new version of their table has replaced. They are not listed.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub replaced_rows: usize,
+    /// The number of its rows that still count beside a new one of the same name.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub kept_rows: usize,
 }
 
 /// The parts of a text that are unavailable.
@@ -164,7 +170,7 @@ pub struct Deletion {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Deleted {
-    /// The texts and rows, with their earlier versions. If there are more than 100,000 rows, a whole table stands for its own.
+    /// The texts and rows, with their earlier versions. A whole table stands for its rows.
     pub removed: Vec<DocumentId>,
     /// The number of deleted texts and rows.
     pub texts: u64,
@@ -207,7 +213,7 @@ pub struct AddedDocument {
 pub struct AddedFile {
     #[serde(flatten)]
     pub first: AddedDocument,
-    /// All texts of an archive, or of a table with one text per row. A table of more than 100,000 rows stands for them.
+    /// All texts and tables of an archive. A table stands for its rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub documents: Vec<AddedDocument>,
     /// Files in an archive that cannot be read.
@@ -290,7 +296,14 @@ fn is_zero(number: &usize) -> bool {
 }
 
 impl OtherVersions {
+    /// The versions of single texts.
+    pub fn of_texts(replaced: Vec<DocumentId>, kept: Vec<DocumentId>) -> OtherVersions {
+        OtherVersions { replaced, kept, ..OtherVersions::default() }
+    }
+
     pub fn append(&mut self, mut other: OtherVersions) {
+        self.replaced_rows += other.replaced_rows;
+        self.kept_rows += other.kept_rows;
         self.replaced.append(&mut other.replaced);
         self.kept.append(&mut other.kept);
     }

@@ -11,7 +11,7 @@ pub struct TableSummary {
     pub tables: Vec<TableShare>,
     /// The fields that were asked for, unless no selected row has them.
     pub fields: Vec<FieldSummary>,
-    /// The selected texts that are stored one by one. With `countable`, also the selected tables and rows.
+    /// The selected texts that are stored one by one.
     pub documents: Vec<DocumentId>,
     /// Changes with the content, the name or a field of any selected text.
     pub fingerprint: String,

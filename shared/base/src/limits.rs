@@ -275,7 +275,7 @@ pub const ARCHIVE_ENTRIES_MAX: usize = DOCUMENTS_MAX;
 /// Nesting depth of archives and other containers.
 pub const ARCHIVE_DEPTH_MAX: usize = 3;
 
-/// Table rows that are stored one by one, or that an answer lists one by one.
+/// Table rows that are stored one by one.
 pub const TABLE_TEXTS_MAX: usize = DOCUMENTS_MAX;
 
 /// The rows of a table, including those that no longer count.
@@ -283,9 +283,6 @@ pub const TABLE_ROWS_MAX: usize = 12_000_000;
 
 /// The rows of a table that is imported on the static site, where one worker holds its columns and its texts.
 pub const SITE_TABLE_ROWS_MAX: usize = 2_000_000;
-
-/// In an answer for the page about more texts than this, tables stand for their rows.
-pub const SHOWN_ROWS_MAX: usize = 1_000;
 
 /// The other columns of one table. A member holds them in memory while it is asked about the table.
 pub const TABLE_COLUMN_BYTES_MAX: usize = if cfg!(target_family = "wasm") { 400 << 20 } else { 1 << 30 };
@@ -626,7 +623,7 @@ pub const CONTEXT_BYTES_MAX: usize = 4096;
 pub const LINES_PAGE_DEFAULT: u64 = 50;
 
 /// Hits per page of a concordance.
-pub const LINES_PAGE_MAX: u64 = 1_000;
+pub const LINES_PAGE_MAX: u64 = 50_000;
 
 /// Questions that compute at the same time in a process. The others wait for their turn, and one room cannot have all.
 pub const SEARCHES_MAX: usize = 4;
@@ -663,6 +660,12 @@ pub const SIZES_KNOWN_MAX: usize = 100_000;
 
 /// Words in the window used to compare the vocabulary richness of texts of different lengths.
 pub const VARIETY_WINDOW_MAX: u64 = 100_000;
+
+/// The deleted blocks that a server keeps in memory for all questions, exports and downloads that still read them.
+pub const HELD_BYTES_MAX: usize = 256 << 20;
+
+/// How long a server keeps the snapshot of an answer for its next page.
+pub const SNAPSHOT_KEPT_FOR: Duration = Duration::from_secs(20);
 
 /// Memory, across all threads, for counting words during a search when no finished count exists.
 pub const SEARCH_COUNT_BYTES_MAX: usize = 256 << 20;

@@ -87,8 +87,8 @@ impl Node {
                 requests::sabotage_deletion(env, proposals, &mut ids, keeps_results);
                 requests::submit(env, proposals, id, Command::DeleteTexts { ids, rows, keeps_results })?
             }
-            Request::SubmitJob { job, documents, options, kind } => {
-                let command = requests::job_command(env, job, documents, options, kind)?;
+            Request::SubmitJob { job, documents, options, kind, left_out } => {
+                let command = requests::job_command(env, job, (documents, left_out), options, kind)?;
                 requests::submit(env, proposals, id, command)?;
             }
             Request::CancelJob { job } => {

@@ -42,7 +42,9 @@ fn check_ownership(env: &Env, from: NodeId, command: &Command) -> Result<(), Rej
     let job = |id: &JobId| is_own(state.jobs.get(id).ok_or(Rejection::NoJob(*id))?.by.as_ref());
     match command {
         Command::AddDocument { .. } | Command::AddText { .. } | Command::OpenSession => Ok(()),
-        Command::SubmitJob { documents, .. } | Command::SubmitJobOf { documents, .. } => {
+        Command::SubmitJob { documents, .. }
+        | Command::SubmitJobOf { documents, .. }
+        | Command::SubmitJobOnRows { documents, .. } => {
             let hidden = documents.iter().find(|id| !secrecy::may_read(&env.machine, from, **id));
             hidden.map_or(Ok(()), |id| Err(Rejection::NoDocument(*id)))
         }

@@ -1,21 +1,23 @@
-//! Options that change what a question sees: word forms, regular expressions, and parts of texts.
+//! Options that change what a question sees: word forms, regular expressions, phrases, and parts of texts.
 //!
 //! They wrap the corpus, so a question needs no parameters for them, and treats a chapter like any other text.
 
-mod flat;
-mod view;
-
-use crate::budget::Unlimited;
-use crate::forms::Rules;
-use crate::matches::Listed;
-use crate::parts::Division;
+use crate::forms::{Groups, Rules};
+use crate::matches::{self, Listed};
 use crate::report::Block;
-use crate::{Answer as _, Answered, Common, Corpus, Error, Options, Paging, Question, Syntax};
+use crate::{
+    Answer as _, Answered, Common, Corpus, Error, Options, Paging, Question, Signature, Syntax, Take,
+    check_range,
+};
 use base::ids::JobId;
+use corpus::parts::Division;
+use corpus::patterns::Parser;
+use corpus::{Unlimited, in_memory};
+use search::Sampling;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
-use view::View;
-use words::Mode;
+use std::sync::Arc;
+use words::{Mode, NgramLength};
 
 /// Options that several questions share. Each lists its own in [`Question::ANALYSIS`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -56,18 +58,53 @@ pub struct Analysis {
     #[cfg_attr(feature = "describe", arg(long, value_name = "REGEX"))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub headings: Option<String>,
+    /// Count phrases of this many words in the place of words
+    #[cfg_attr(feature = "describe", arg(long, value_name = "N"), param(minimum = 1, maximum = 5))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub length: Option<u8>,
+    /// Give figures for each text, and for each row of a table
+    #[cfg_attr(feature = "describe", arg(long))]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_text: bool,
+    /// Read the search as a list, separated by commas, and find all of its entries
+    #[cfg_attr(feature = "describe", arg(long))]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub any: bool,
 }
 
 impl Analysis {
     /// Whether it would show a view-only link where words are, or what a stored text says.
     pub fn reveals_order(&self) -> bool {
-        self.regex || self.lemmas.is_some() || self.parts.is_some() || self.headings.is_some()
+        self.regex
+            || self.lemmas.is_some()
+            || self.parts.is_some()
+            || self.headings.is_some()
+            || self.length() > 1
+    }
+
+    /// Drops what a request does not take. It may have a parameter of its own with such a name.
+    pub fn for_signature(self, signature: Signature) -> Analysis {
+        if signature.analysis.is_empty() {
+            return Analysis::default();
+        }
+        Analysis { length: self.length.filter(|_| signature.analysis.contains(&"length")), ..self }
+    }
+
+    /// The number of words in each entry of a word list.
+    pub fn length(&self) -> u8 {
+        self.length.unwrap_or(1)
     }
 
     /// Validates the options, before any text is read or uploaded.
     pub fn check(&self, mode: Mode) -> Result<(), Error> {
+        check_range("length", self.length(), 1..=NgramLength::MAX)?;
         Rules::of(self, mode, &Unlimited)?;
         self.division().map(drop)
+    }
+
+    /// Whether the forms of a word count as one.
+    pub fn groups_forms(&self) -> bool {
+        self.forms.is_some() || self.lemmas.is_some() || self.lemma_list.is_some()
     }
 
     fn division(&self) -> Result<Option<Division>, Error> {
@@ -75,7 +112,12 @@ impl Analysis {
     }
 
     fn syntax(&self, mode: Mode) -> Syntax {
-        Syntax { regex: self.regex, names: self.names, ..Syntax::plain(mode) }
+        Syntax {
+            parser: Parser::new(mode, self.regex),
+            names: self.names,
+            is_list: self.any,
+            ..Syntax::plain(mode)
+        }
     }
 }
 
@@ -90,25 +132,49 @@ pub struct Analysed<Q> {
     pub analysis: Analysis,
 }
 
+impl Analysis {
+    /// Fills in the options that say how a question reads its words, and hides the groups of hidden forms.
+    fn apply(&self, corpus: &Corpus<'_>, common: &Common, options: &mut Options) -> Result<(), Error> {
+        let mut syntax = self.syntax(corpus.mode());
+        syntax.sampling = common.sample.map(|size| Sampling::new(size, common.seed.unwrap_or(1).into()));
+
+        if let Some(rules) = Rules::of(self, corpus.mode(), corpus.budget())? {
+            corpus.check_rereadable()?;
+            let vocabulary = in_memory(&*corpus.word_list()?, corpus.budget())?;
+            let mut groups = Groups::new(rules, &vocabulary, corpus.budget())?;
+            groups.hide(&mut options.hidden, corpus.budget())?;
+            groups.misfit().into_iter().for_each(|warning| corpus.warn(warning));
+            syntax.groups = Some(Arc::new(groups));
+        }
+
+        options.syntax = Some(syntax);
+        options.by_text = self.by_text;
+        Ok(())
+    }
+}
+
 impl<Q: Question> Analysed<Q> {
     /// The answer with its warnings and its matches.
-    pub(crate) fn answer<C: Corpus>(
+    pub(crate) fn analyse(
         &self,
-        corpus: &C,
+        corpus: &Corpus<'_>,
         options: &Options,
         common: &Common,
-    ) -> Result<Answered<Q::Answer>, C::Error> {
+    ) -> Result<Answered<Q::Answer>, Error> {
+        let corpus = &corpus.with_length(self.analysis.length());
         let mut options = options.clone();
-        let view =
-            View::new(corpus, &self.analysis, common, self.question.takes_rows(), &mut options.hidden)?;
-        let answer = self.question.ask(&view, &options)?;
+        self.analysis.apply(corpus, common, &mut options)?;
+        let answer = match self.analysis.division()? {
+            Some(division) => corpus.with_parts(&division, |parts| self.question.answer(parts, &options)),
+            None => self.question.answer(corpus, &options),
+        }?;
 
-        let patterns = self.question.patterns(&view.syntax);
-        let searches = view.explain(&patterns, &options, common.matches)?;
+        let syntax = options.syntax(corpus);
+        let searches = matches::explain(corpus, &self.question.patterns(&syntax), &options, common.matches)?;
 
         // Only questions that can hide words list words of the texts. In others, a row's name may merely look like one.
-        let forms = view.syntax.groups.map(|groups| groups.shown_in(Q::HIDES_WORDS.then(|| answer.sheet())));
-        Ok(Answered { answer, forms, warnings: view.warnings.into_inner(), searches, fingerprint: None })
+        let forms = syntax.groups.map(|groups| groups.shown_in(Q::HIDES_WORDS.then(|| answer.sheet())));
+        Ok(Answered { answer, forms, warnings: corpus.take_warnings(), searches, fingerprint: None })
     }
 }
 
@@ -118,26 +184,31 @@ impl<Q: Question> Question for Analysed<Q> {
     const OPERATION: &str = Q::OPERATION;
     const QUOTES_TEXTS: bool = Q::QUOTES_TEXTS;
     const HIDES_WORDS: bool = Q::HIDES_WORDS;
-    const NEEDS_COUNT: bool = Q::NEEDS_COUNT;
     const PAGING: Option<Paging> = Q::PAGING;
 
-    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<Self::Answer, C::Error> {
-        self.answer(corpus, options, &Common { matches: Listed::Never, ..Common::default() })
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<Self::Answer, Error> {
+        self.analyse(corpus, options, &Common { matches: Listed::Never, ..Common::default() })
     }
 
-    fn ask_for_all<C: Corpus, T>(
+    fn answer_in_pages(
         &self,
-        corpus: &C,
+        corpus: &Corpus<'_>,
         options: &Options,
-        take: impl FnOnce(Self::Answer, &mut dyn Iterator<Item = Self::Answer>) -> T,
-    ) -> Result<T, C::Error> {
-        if self.analysis != Analysis::default() {
-            return Ok(take(self.ask(corpus, options)?, &mut std::iter::empty()));
+        take: Take<'_, Self::Answer>,
+    ) -> Result<(), Error> {
+        // The forms of all rows are listed together.
+        if self.analysis.groups_forms() || self.analysis.division()?.is_some() {
+            take(self.answer(corpus, options)?, &mut std::iter::empty());
+            return Ok(());
         }
-        // The same type as in `ask`, so that each question is compiled once.
-        let view = View::plain(corpus, self.question.takes_rows());
-        let plain = |answer| Answered::plain(answer, Vec::new());
-        self.question.ask_for_all(&view, options, |first, more| take(plain(first), &mut more.map(plain)))
+
+        let corpus = &corpus.with_length(self.analysis.length());
+        let mut options = options.clone();
+        self.analysis.apply(corpus, &Common::default(), &mut options)?;
+        self.question.answer_in_pages(corpus, &options, &mut |first, more| {
+            let plain = |page: Result<Q::Answer, Error>| Ok(Answered::plain(page?, Vec::new()));
+            take(Answered::plain(first, corpus.take_warnings()), &mut more.map(plain));
+        })
     }
 
     fn check(&self, mode: Mode) -> Result<(), Error> {
@@ -153,11 +224,17 @@ impl<Q: Question> Question for Analysed<Q> {
     }
 
     fn reveals_order_in(&self, mode: Mode) -> bool {
-        self.question.reveals_order_in(mode)
+        // A list that no job makes is not among the counts of which the server decides.
+        let is_own_list = Q::HIDES_WORDS && !self.question.needs_count(&self.analysis);
+        self.question.reveals_order_in(mode) || is_own_list && !crate::is_plain(mode)
     }
 
-    fn job(cursor: &str) -> Result<Option<JobId>, Error> {
-        Q::job(cursor)
+    fn needs_count(&self, _: &Analysis) -> bool {
+        self.question.needs_count(&self.analysis)
+    }
+
+    fn key_of(cursor: &str) -> Result<Option<JobId>, Error> {
+        Q::key_of(cursor)
     }
 
     fn read_files<E>(&mut self, read: impl Fn(&Path) -> Result<String, E>) -> Result<(), E> {

@@ -3,9 +3,6 @@
 //! To add an option, add a field to [`Common`], say in [`Signature::takes`] who takes it, and apply it in [`Ask`]. The command line, the
 //! HTTP API and the packages then offer it.
 
-use crate::budget::{Budget, Unlimited};
-use crate::concordance::{TEXTS_CHANGED, is_of_other_texts};
-use crate::corpus::{in_memory, reserve_rows};
 use crate::forms::{Groups, Rules, lemma_list};
 use crate::keywords::{Compare, Compared, Reference};
 use crate::matches::{Listed, Matches};
@@ -13,9 +10,12 @@ use crate::report::Block;
 use crate::selection::Selection;
 use crate::subject::{Input, Signature};
 use crate::{
-    Analysed, Analysis, Answered, Corpus, Count, Error, ErrorKind, Hidden, Options, Question, Syntax,
+    Analysed, Analysis, Answered, Corpus, Error, ErrorKind, Hidden, Options, Question, Syntax, Take,
     check_range,
 };
+use base::limits;
+use corpus::tasks::{Measure, Tally};
+use corpus::{Budget, Count, Join, ROW_BYTES, Unlimited, in_memory};
 use serde::{Deserialize, Serialize};
 use words::{Mode, Table, WordOptions};
 
@@ -69,6 +69,9 @@ pub struct Common {
         param(example = "war")
     )]
     pub keep_words: String,
+    /// Only the texts that have this word or phrase, with wildcards as for `find`. Of several, separated by commas, one is enough
+    #[cfg_attr(feature = "describe", arg(long, value_name = "SEARCH"), param(example = "sea*"))]
+    pub mentioning: Option<String>,
 }
 
 impl Common {
@@ -76,6 +79,51 @@ impl Common {
     pub fn word_rules(&self) -> Mode {
         self.mode.unwrap_or_default()
     }
+
+    /// Validates the options that select texts.
+    pub fn check_selection(&self, mode: Mode) -> Result<(), Error> {
+        self.check_documents()?;
+        self.mentioning.iter().try_for_each(|search| search_for_mentions(search, mode).map(drop))
+    }
+
+    /// A program whose list is empty by mistake must not get an answer about all texts.
+    pub fn check_documents(&self) -> Result<(), Error> {
+        if self.documents.as_ref().is_some_and(Selection::is_empty) {
+            return Err(
+                ErrorKind::Invalid.error("the option documents is empty", "leave it out to select all texts")
+            );
+        }
+        Ok(())
+    }
+}
+
+/// The search of [`Common::mentioning`]. No other option changes it, so that it selects the same texts for every question.
+fn search_for_mentions(search: &str, mode: Mode) -> Result<Tally, Error> {
+    let syntax = Syntax { is_list: true, ..Syntax::plain(mode) };
+    let patterns = syntax.patterns_of(search);
+    check_range("the number of searches in mentioning", patterns.len(), 1..=limits::FREQUENCY_PATTERNS_MAX)?;
+
+    let mut tally = Tally::new(Measure::Never);
+    for pattern in patterns {
+        tally.add_search(vec![syntax.pattern(pattern).map_err(|error| error.about("mentioning"))?]);
+    }
+    Ok(tally)
+}
+
+/// Says for each text whether it has a hit of the search. See [`Common::mentioning`].
+pub fn mentions(corpus: &Corpus<'_>, search: &str) -> Result<Vec<bool>, Error> {
+    let tallied = corpus.run(&search_for_mentions(search, corpus.mode())?)?;
+    let mut has_hit = vec![false; corpus.texts()?.len()];
+    for (text, _) in tallied.hits.into_iter().flatten() {
+        has_hit[text] = true;
+    }
+    Ok(has_hit)
+}
+
+/// The error for a search that leaves no text to ask about.
+pub fn nothing_mentions(search: &str) -> Error {
+    let hint = "'*' matches any letters, as in 'delet*'. Several searches are separated by commas";
+    ErrorKind::NotFound.error(format!("none of these texts mentions \"{search}\""), hint)
 }
 
 impl Signature {
@@ -83,6 +131,7 @@ impl Signature {
     pub fn takes(&self, option: &str) -> bool {
         match option {
             "documents" => self.input == Input::Selection,
+            "mentioning" => matches!(self.input, Input::Selection | Input::GivenTexts),
             "mode" => self.input != Input::FinishedCount,
             "stop_words" | "keep_negations" | "keep_words" | "without" => self.hides_words,
             "matches" => self.analysis.contains(&"regex"),
@@ -164,16 +213,11 @@ impl<Q> Ask<Q> {
 
     /// Whether the forms of a word count as one.
     pub fn groups_forms(&self) -> bool {
-        let Analysis { forms, lemmas, lemma_list, .. } = &self.analysed.analysis;
-        forms.is_some() || lemmas.is_some() || lemma_list.is_some()
+        self.analysed.analysis.groups_forms()
     }
 
     /// A count with one entry for each group of forms, and the entries to hide.
-    pub fn grouped<C: Count>(
-        &self,
-        count: &C,
-        budget: Option<&dyn Budget>,
-    ) -> Result<(Table, Hidden), C::Error> {
+    pub fn grouped(&self, count: &dyn Count, budget: Option<&dyn Budget>) -> Result<(Table, Hidden), Error> {
         let budget = budget.unwrap_or(&Unlimited);
         let table = in_memory(count, budget)?;
         let mut hidden = self.hidden(count.mode());
@@ -193,6 +237,7 @@ impl<Q> Ask<Q> {
             cursor: self.cursor.clone(),
             view_only: self.view_only,
             stop_lists: self.stop_lists.clone(),
+            ..Options::default()
         }
     }
 }
@@ -211,12 +256,7 @@ impl<Q: Question> Ask<Q> {
     }
 
     fn check_in(&self, mode: Mode) -> Result<(), Error> {
-        // A program whose list is empty by mistake must not get an answer about all texts.
-        if self.common.documents.as_ref().is_some_and(Selection::is_empty) {
-            return Err(
-                ErrorKind::Invalid.error("the option documents is empty", "leave it out to select all texts")
-            );
-        }
+        self.common.check_selection(mode)?;
         if let Some(size) = self.common.sample {
             check_range("sample", size, 1..=SAMPLE_MAX)?;
         } else if self.common.seed.is_some() {
@@ -225,31 +265,31 @@ impl<Q: Question> Ask<Q> {
         self.analysed.check(mode)
     }
 
+    /// Sets the limit of a command or a package. In an answer with groups, it applies to each of those.
+    pub fn set_limit(&mut self, limit: Option<u64>) {
+        let Analysed { question, analysis } = &mut self.analysed;
+        self.limit = if question.limit_each_group(analysis, limit) { None } else { limit };
+    }
+
     /// Computes the answer. The corpus has only the selected texts.
-    pub fn answer<C: Corpus>(&self, corpus: &C) -> Result<Answered<Q::Answer>, C::Error> {
+    pub fn answer(&self, corpus: &Corpus<'_>) -> Result<Answered<Q::Answer>, Error> {
         let options = self.options(corpus.mode());
-        let mut answer = self.with_warnings(self.analysed.answer(corpus, &options, &self.common)?);
-        if let (Some(cursor), Some(texts)) = (&self.cursor, corpus.texts())
-            && is_of_other_texts(cursor, texts, corpus.rows())
-        {
-            answer.warn(vec![TEXTS_CHANGED.to_owned()]);
-        }
-        Ok(answer)
+        Ok(self.with_warnings(self.analysed.analyse(corpus, &options, &self.common)?))
     }
 
     /// Passes the answer to `take`. Without a limit, further pages may follow.
-    pub fn answer_in_pages<C: Corpus, T>(
+    pub fn answer_in_pages(
         &self,
-        corpus: &C,
-        take: impl FnOnce(Answered<Q::Answer>, &mut dyn Iterator<Item = Answered<Q::Answer>>) -> T,
-    ) -> Result<T, C::Error> {
-        // Only a plain word list can be too long for memory.
-        let is_endless = self.limit.is_none() && Q::PAGING.is_some_and(|paging| paging.max == u64::MAX);
-        if !is_endless || self.groups_forms() {
-            return Ok(take(self.answer(corpus)?, &mut std::iter::empty()));
+        corpus: &Corpus<'_>,
+        take: Take<'_, Answered<Q::Answer>>,
+    ) -> Result<(), Error> {
+        // Only lists without a maximum can be too long for memory.
+        if self.limit.is_some() || Q::PAGING.is_none_or(|paging| paging.max < u64::MAX) {
+            take(self.answer(corpus)?, &mut std::iter::empty());
+            return Ok(());
         }
-        self.analysed.ask_for_all(corpus, &self.options(corpus.mode()), |first, more| {
-            take(self.with_warnings(first), more)
+        self.analysed.answer_in_pages(corpus, &self.options(corpus.mode()), &mut |first, more| {
+            take(self.with_warnings(first), more);
         })
     }
 
@@ -290,19 +330,20 @@ impl Ask<Compare> {
     }
 
     /// Compares two sides, each with its name.
-    pub fn compare<C: Count>(
+    pub fn compare<C: Join>(
         &self,
         target: (String, C),
         reference: (String, Reference<C>),
         budget: Option<&dyn Budget>,
-    ) -> Result<Answered<Compared>, C::Error> {
+    ) -> Result<Answered<Compared>, Error> {
         let Analysed { question, analysis } = &self.analysed;
         let budget = budget.unwrap_or(&Unlimited);
         let options = Options { limit: self.top(), ..self.options(target.1.mode()) };
-        reserve_rows(budget, options.limit, &target.1)?;
+        let mut words = target.1.totals().unique;
         if let Reference::Count(count) = &reference.1 {
-            reserve_rows(budget, options.limit, count)?;
+            words = words.max(count.totals().unique);
         }
+        budget.reserve(options.limit.min(words as usize).saturating_mul(ROW_BYTES))?;
 
         let mut answer = question.ask_within(budget, target, reference, analysis, &options)?;
         answer.warn(self.option_warnings());

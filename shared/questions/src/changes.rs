@@ -10,27 +10,20 @@ mod tests;
 
 use crate::chance::copies;
 use crate::chance::strata::Strata;
-use crate::corpus::check_field;
-use crate::distinctive::table_of_each;
 use crate::fields::Field;
-use crate::frequencies::{Matcher, Tally};
 use crate::report::{Block, counted, row};
-use crate::row_groups::{Items, NONE};
 use crate::trend::needs_field;
-use crate::{Answer, Content, Corpus, Error, ErrorKind, Options, Question, Syntax, check_range};
-use base::ids::Hash;
-use base::limits;
+use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, check_range};
+use corpus::tasks::{Measure, Tally};
+use corpus::{NONE, Texts};
 use evidence::{Finding, Timeline};
 use measures::per_million;
 use serde::{Deserialize, Serialize};
 use tables::{Cell, Sheet};
-use words::{Mode, Table, Totals};
+use words::Mode;
 
 /// With fewer steps, nothing can rise or fall. It can only differ, which keywords show.
 const STEPS_MIN: usize = 3;
-
-/// About what an English word and its space take.
-const USUAL_WORD_BYTES: u64 = 6;
 
 /// As many lines as one chart can show.
 const LEADING_MAX: usize = 4;
@@ -167,7 +160,7 @@ impl Question for Changes {
     type Answer = ChangeList;
     const NAME: &str = "changes";
     const OPERATION: &str = "list_changes";
-    const ANALYSIS: &[&str] = &["forms", "lemmas"];
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "length"];
     const QUOTES_TEXTS: bool = false;
     const HIDES_WORDS: bool = true;
 
@@ -175,62 +168,50 @@ impl Question for Changes {
         check_range("top", self.top, 1..=candidates::OF_EACH_KIND)
     }
 
-    fn takes_rows(&self) -> bool {
-        true
-    }
-
-    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<ChangeList, C::Error> {
-        check_field(corpus, Some(&self.by))?;
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<ChangeList, Error> {
         corpus.check_rereadable()?;
-        let (mut texts, tables): (Vec<_>, Vec<_>) = table_of_each(corpus)?.into_iter().unzip();
-        for (text, table) in texts.iter_mut().zip(&tables) {
-            text.content.get_or_insert_with(|| content_of(table));
-        }
-        let items = Items { texts, rows: corpus.rows() };
-        let steps = self.steps(corpus, items.len())?;
+        let texts = corpus.texts()?;
+        let steps = self.steps(corpus, texts.len())?;
 
         // The words of much repeated posts would take the places of all other candidates.
         let placed: Vec<&[usize]> = steps.iter().map(|(_, texts)| texts.as_slice()).collect();
-        let step_of = copies::leave_out(&items, &placed, true);
+        let step_of = copies::leave_out(texts, &placed, true);
         let mut originals: Vec<Vec<usize>> = placed.iter().map(|texts| texts.to_vec()).collect();
         originals.iter_mut().for_each(|texts| texts.retain(|text| step_of[*text] != NONE));
-        let candidates = candidates::find(corpus, &items, tables, &originals, &options.hidden)?;
+        let candidates = candidates::find(corpus, &originals, options)?;
+
+        let syntax = options.syntax(corpus);
+        let mut tally = Tally::new(Measure::Always);
+        for word in &candidates.words {
+            tally.add_words(syntax.forms_of(word.as_bytes()).iter().map(Vec::as_slice));
+        }
+        let tallied = corpus.run(&tally)?;
+        let sizes = tallied.sizes(corpus)?;
+        let figures = Figures::new(&steps, texts, sizes);
+        let with_words = step_of.iter().zip(sizes).map(|(step, words)| if *words > 0 { *step } else { NONE });
+        let timeline = Timeline::new(Strata::new(steps.len(), with_words.collect(), sizes.to_vec()));
+
+        let mut found = Vec::new();
+        for (word, hits) in candidates.words.iter().zip(&tallied.hits) {
+            corpus.budget().checkpoint()?;
+            let Some(finding) = timeline.test(hits, candidates.tested) else { continue };
+
+            // The figures include copies, which can outweigh the evidence. A headline must not contradict its row.
+            let word = figures.describe(word, hits, &finding);
+            let rate = |side: WordInPeriod| side.hits as f64 / side.total.max(1) as f64;
+            if rate(word.within) > rate(word.elsewhere) {
+                found.push((finding.ln_p, word));
+            }
+        }
+
         let mut list = ChangeList {
             mode: corpus.mode(),
             by: self.by.clone(),
-            texts: steps.iter().map(|(_, texts)| texts.len() as u64).sum(),
+            texts: figures.sizes.iter().map(|step| step.texts).sum(),
             words_tested: candidates.tested as u64,
             changes: Vec::new(),
             headline: String::new(),
         };
-
-        // A server limits the number of searches times texts.
-        let words_at_once = (limits::FREQUENCY_CELLS_MAX / items.texts.len().max(1)).max(1);
-        let mut found = Vec::new();
-        for words in candidates.words.chunks(words_at_once) {
-            let words: Vec<&str> = words.iter().map(String::as_str).collect();
-            let syntax = Syntax { names: false, regex: false, ..corpus.syntax() };
-            let tally = Matcher::new(&syntax, &words)?.tally(corpus, true)?;
-            let figures = Figures::new(&steps, &tally);
-            list.texts = figures.sizes.iter().map(|step| step.texts).sum();
-
-            let with_words =
-                step_of.iter().zip(&tally.words).map(|(step, words)| if *words > 0 { *step } else { NONE });
-            let timeline = Timeline::new(Strata::new(steps.len(), with_words.collect(), tally.words.clone()));
-
-            for (word, hits) in words.into_iter().zip(&tally.hits) {
-                corpus.budget().checkpoint()?;
-                let Some(finding) = timeline.test(hits, candidates.tested) else { continue };
-
-                // The figures include copies, which can outweigh the evidence. A headline must not contradict its row.
-                let word = figures.describe(word, hits, &finding);
-                let rate = |side: WordInPeriod| side.hits as f64 / side.total.max(1) as f64;
-                if rate(word.within) > rate(word.elsewhere) {
-                    found.push((finding.ln_p, word));
-                }
-            }
-        }
-
         list.changes = self.strongest(found);
         list.headline = list.in_one_sentence();
         Ok(list)
@@ -248,10 +229,10 @@ impl Question for Changes {
 
 impl Changes {
     /// The values that follow each other, in order. Steps without texts are left out.
-    fn steps<C: Corpus>(&self, corpus: &C, texts: usize) -> Result<Vec<Step>, C::Error> {
+    fn steps(&self, corpus: &Corpus<'_>, texts: usize) -> Result<Vec<Step>, Error> {
         let field = Field::read(corpus, &self.by)?;
         let mut steps = Vec::new();
-        for (name, mut indexes) in field.indexes() {
+        for (name, mut indexes) in field.groups() {
             indexes.retain(|at| field.places(*at));
             if let Some(name) = name.filter(|name| field.is_ordered(name) && !indexes.is_empty()) {
                 steps.push((name, indexes));
@@ -286,15 +267,6 @@ impl Changes {
     }
 }
 
-/// The word list of a file is all that has been kept of it, so that has to tell its copies.
-fn content_of(words: &Table) -> Content {
-    // A list of word forms has lost the size of its text.
-    let Totals { bytes, total, .. } = words.totals();
-    let mut content = Content::default();
-    content.add(0, Hash::of(words.as_bytes()), if bytes > 0 { bytes } else { total * USUAL_WORD_BYTES });
-    content
-}
-
 /// What the table shows. It counts all texts that have words, including copies.
 struct Figures<'a> {
     steps: &'a [Step],
@@ -304,10 +276,10 @@ struct Figures<'a> {
 }
 
 impl<'a> Figures<'a> {
-    fn new(steps: &'a [Step], tally: &Tally<'_>) -> Figures<'a> {
-        let step_of = tally.items.classes(steps.iter().map(|(_, texts)| texts));
+    fn new(steps: &'a [Step], texts: &Texts, lengths: &[u64]) -> Figures<'a> {
+        let step_of = texts.classes(steps.iter().map(|(_, texts)| texts)).of_texts;
         let mut sizes = vec![WordInPeriod::default(); steps.len()];
-        for (step, words) in step_of.iter().zip(&tally.words).filter(|(step, _)| **step != NONE) {
+        for (step, words) in step_of.iter().zip(lengths).filter(|(step, _)| **step != NONE) {
             sizes[*step as usize].texts += u64::from(*words > 0);
             sizes[*step as usize].total += words;
         }

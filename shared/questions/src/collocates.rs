@@ -1,22 +1,18 @@
-//! Collocates: the words that occur near a word or phrase. The measures need each collocate's overall frequency, which
-//! comes from a finished count if there is one, and is otherwise counted during the search.
+//! Collocates: the words that occur near a word or phrase, with measures that compare that with their overall frequencies.
 
-use crate::budget::Pace;
-use crate::corpus::{WORD_BYTES, check_memory, vocabulary};
 use crate::report::{Block, counted, row};
-use crate::survey::{Aim, Lookup, Search};
 use crate::{
-    Answer, Corpus, Count as _, Error, ErrorKind, MergedCounts, Options, Paging, Question, Scan, Syntax,
-    check_range, question_mark_hint,
+    Answer, Corpus, Error, ErrorKind, Options, Paging, Question, Syntax, check_range, question_mark_hint,
 };
 use base::limits;
+use corpus::Pace;
+use corpus::tasks::Windows;
 use measures::{Association, Collocation};
+use search::Span;
 use search::collation::compare_words;
-use search::{Counter, Pool, Span};
 use serde::{Deserialize, Serialize};
-use std::ops::ControlFlow;
 use tables::Sheet;
-use words::{Mode, ReportWord, SINGLE_THREAD, WordMap, as_counted};
+use words::{Mode, ReportWord, as_counted};
 
 /// Find words that occur near another more often than by chance (collocates)
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -164,60 +160,40 @@ impl Question for Collocates {
         check_range("right", self.right, 0..=limits::WINDOW_WORDS_MAX)
     }
 
-    fn takes_rows(&self) -> bool {
-        true
-    }
-
-    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<CollocateList, C::Error> {
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<CollocateList, Error> {
         let mode = corpus.mode();
-        let count = corpus.finished_count()?;
-        let groups = corpus.syntax().groups;
-        let windows = if corpus.rows().is_some() {
-            self.with_rows(corpus)?
-        } else if let Some(windows) = self.survey(corpus, count.is_none())? {
-            windows
-        } else {
-            self.scan(corpus, count.is_none())?
-        };
-        let Windows { hits, in_windows, collocates: found, total, frequencies } = windows;
-        let total = count.as_ref().map_or(total, |count| count.totals().total);
-        let explained = self.explain.as_ref().map(|word| as_counted(mode, word));
-        let (explained, found) = match &groups {
-            Some(groups) => (explained.map(|word| groups.name(&word).to_vec()), groups.add_up(found)),
-            None => (explained, found),
-        };
-        let is_shown =
-            |word: &[u8]| explained.as_ref().map_or(!options.hidden.hides(word), |only| word == only);
-        let mut words = Vec::new();
-        let pace = Pace::new(corpus.budget());
-        for (word, [left, right]) in found {
-            pace.step()?;
-            let together = left + right;
-            if together >= self.min && is_shown(&word) {
-                // Half of a word hyphenated at a line end is in no count.
-                let other =
-                    groups.as_ref().map_or_else(|| frequencies.count(&word), |groups| groups.count(&word));
-                let other = Some(other).filter(|count| *count > 0).unwrap_or(together);
-                words.push((
-                    word,
-                    left,
-                    Collocation { together, word: hits, other, words: total, in_windows: Some(in_windows) },
-                ));
+        let syntax = options.syntax(corpus);
+        corpus.will_count();
+        let span = Span { left: self.left, right: self.right };
+        let found = corpus.run(&Windows::new(corpus, syntax.pattern(&self.word)?, span))?;
+        if corpus.limits_memory() && found.are_too_many() {
+            let message = format!("it has more than {} different collocates", limits::COLLOCATES_MAX);
+            return Err(
+                ErrorKind::TooLarge.error(message, "search for a rarer word, or use a smaller window")
+            );
+        }
+
+        let search::Collocates { hits, in_windows, .. } = found;
+        let shown = self.shown(corpus, options, found.into_words())?;
+        let (total, counts) = match &syntax.groups {
+            Some(groups) => {
+                (groups.table().totals().total, shown.iter().map(|(word, _)| groups.count(word)).collect())
             }
+            None => corpus.frequencies(&shown.iter().map(|(word, _)| &word[..]).collect::<Vec<_>>())?,
+        };
+
+        let mut words = Vec::new();
+        for ((word, [left, right]), count) in shown.into_iter().zip(counts) {
+            let together = left + right;
+            // Half of a word hyphenated at a line end is in no count.
+            let other = if count > 0 { count } else { together };
+            words.push((
+                word,
+                left,
+                Collocation { together, word: hits, other, words: total, in_windows: Some(in_windows) },
+            ));
         }
-        if let (Some(count), Some((first, ..))) = (count.filter(|_| groups.is_none()), words.first().cloned())
-        {
-            let mut rest = words.iter_mut().peekable();
-            count.for_each_from(&first, 0, |entry| {
-                while let Some((word, _, figures)) = rest.next_if(|(word, ..)| word.as_slice() <= entry.word)
-                {
-                    if word == entry.word {
-                        figures.other = entry.count;
-                    }
-                }
-                if rest.peek().is_some() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-            })?;
-        }
+
         let mut ranked: Vec<_> =
             words.iter().map(|word| (self.score(&word.2).unwrap_or_default(), word)).collect();
         ranked.sort_by(|(a, one), (b, other)| b.total_cmp(a).then_with(|| compare_words(&one.0, &other.0)));
@@ -275,120 +251,30 @@ impl Question for Collocates {
     }
 }
 
-/// The words in the windows around all hits.
-struct Windows {
-    hits: u64,
-    in_windows: u64,
-    collocates: Vec<(Vec<u8>, [u64; 2])>,
-    /// The number of words in the texts, and the overall frequencies of the collocates, if they were asked for.
-    total: u64,
-    frequencies: WordMap,
-}
-
-impl Windows {
-    fn of(found: search::Collocates) -> Windows {
-        Windows {
-            hits: found.hits,
-            in_windows: found.in_windows,
-            collocates: found.into_words(),
-            total: 0,
-            frequencies: WordMap::default(),
-        }
-    }
-}
+/// A word with its frequencies to the left and to the right of the hits.
+type Neighbour = (Vec<u8>, [u64; 2]);
 
 impl Collocates {
-    fn probe(&self, syntax: &Syntax) -> Result<Search, Error> {
-        let aim = Aim::Collocates(Span { left: self.left, right: self.right });
-        Ok(Search { queries: vec![syntax.portable(&self.word)?], aim })
-    }
-
-    fn with_rows<C: Corpus>(&self, corpus: &C) -> Result<Windows, C::Error> {
-        let search = self.probe(&corpus.syntax())?;
-        let mut found = search.in_rows(corpus)?.collocates;
-        found.join(match search.run(corpus, (0, 0))? {
-            Some(found) => found.collocates,
-            None => self.search(corpus, None)?,
-        });
-        check_size(corpus, &found)?;
-
-        let table = vocabulary(corpus)?;
-        let mut windows = Windows { total: table.totals().total, ..Windows::of(found) };
-        windows.frequencies.add_table(&table);
-        Ok(windows)
-    }
-
-    /// Returns `None` if the corpus has to be scanned instead.
-    fn survey<C: Corpus>(&self, corpus: &C, with_frequencies: bool) -> Result<Option<Windows>, C::Error> {
-        let Some(found) = self.probe(&corpus.syntax())?.run(corpus, (0, 0))? else { return Ok(None) };
-        check_size(corpus, &found.collocates)?;
-        let mut windows = Windows::of(found.collocates);
-
-        if with_frequencies {
-            let shown = windows.collocates.iter().filter(|(_, [left, right])| left + right >= self.min);
-            let lookup = Lookup::counted(shown.map(|(word, _)| word.clone()).collect());
-            let Some((total, table)) = lookup.sum(corpus, corpus.mode())? else { return Ok(None) };
-            windows.total = total;
-            windows.frequencies.add_table(&table);
-        }
-        Ok(Some(windows))
-    }
-
-    fn scan<C: Corpus>(&self, corpus: &C, with_frequencies: bool) -> Result<Windows, C::Error> {
-        let merged = MergedCounts::new(corpus.mode());
-        let mut windows = Windows::of(self.search(corpus, with_frequencies.then_some(&merged))?);
-
-        let merged = merged.take();
-        windows.total = merged.totals(SINGLE_THREAD).total;
-        for (word, [left, right]) in &windows.collocates {
-            if left + right >= self.min
-                && let count @ 1.. = merged.count(word)
-            {
-                windows.frequencies.add(word, count);
-            }
-        }
-        Ok(windows)
-    }
-
-    /// Collects the words in all windows, and counts the texts into `merged`.
-    fn search<C: Corpus>(
+    /// Groups the forms of the words, and keeps those that are frequent enough and not hidden. They stay in byte order.
+    fn shown(
         &self,
-        corpus: &C,
-        merged: Option<&MergedCounts>,
-    ) -> Result<search::Collocates, C::Error> {
-        let query = corpus.syntax().query(&self.word)?;
-        let scan = Scan::new(query, self.left, self.right);
-        let join = |all: &mut search::Collocates, parts: Pool<_>| {
-            parts.take().into_iter().try_for_each(|part| {
-                if all.hits == 0 {
-                    *all = part
-                } else {
-                    all.join(part)
-                }
-                check_size(corpus, all)
-            })
-        };
-        let mut all = search::Collocates::default();
-        let sums = Pool::default();
-        corpus.scan(
-            &scan,
-            |_| (Pool::default(), merged.map(|_| Counter::new(corpus.mode()))),
-            |(parts, counter), segment| {
-                parts.with(search::Collocates::default, |part| {
-                    part.search(&scan.query, segment, scan.span);
-                    check_size(corpus, part)
-                })?;
-                counter.iter().try_for_each(|counter| check_memory(corpus, counter.add(segment)?))
-            },
-            |(parts, counter)| {
-                if let (Some(merged), Some(counter)) = (merged, counter) {
-                    check_memory(corpus, merged.add(counter.into_words()))?;
-                }
-                sums.with(search::Collocates::default, |sum| join(sum, parts))
-            },
-        )?;
-        join(&mut all, sums)?;
-        Ok(all)
+        corpus: &Corpus<'_>,
+        options: &Options,
+        mut words: Vec<Neighbour>,
+    ) -> Result<Vec<Neighbour>, Error> {
+        let mut explained = self.explain.as_ref().map(|word| as_counted(corpus.mode(), word));
+        if let Some(groups) = options.syntax(corpus).groups {
+            explained = explained.map(|word| groups.name(&word).to_vec());
+            words = groups.add_up(words);
+        }
+
+        let is_shown =
+            |word: &[u8]| explained.as_ref().map_or(!options.hidden.hides(word), |only| word == only);
+        let pace = Pace::new(corpus.budget());
+        words.retain(|(word, [left, right])| {
+            pace.step().is_ok() && left + right >= self.min && is_shown(word)
+        });
+        corpus.budget().checkpoint().map(|()| words)
     }
 
     fn score(&self, figures: &Collocation) -> Option<f64> {
@@ -408,14 +294,6 @@ impl Collocates {
                 .error(message, "the table lists the words that do; a lower minimum includes rarer ones")
         })
     }
-}
-
-fn check_size<C: Corpus>(corpus: &C, found: &search::Collocates) -> Result<(), Error> {
-    if C::LIMITS_MEMORY && found.are_too_many() {
-        let message = format!("it has more than {} different collocates", limits::COLLOCATES_MAX);
-        return Err(ErrorKind::TooLarge.error(message, "search for a rarer word, or use a smaller window"));
-    }
-    corpus.budget().reserve(found.entries() * WORD_BYTES)
 }
 
 impl CollocateView {

@@ -3,7 +3,8 @@
 //! No list can say which these are, so the texts do. Each sentence is in the language whose list has most of its words.
 
 use crate::report::{Block, row};
-use crate::{Answer, Corpus, Error, Options, Question, Scan};
+use crate::{Answer, Corpus, Error, Options, Question};
+use corpus::Scan;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -30,14 +31,7 @@ const USES_MIN: u64 = 3;
 #[cfg_attr(feature = "describe", derive(clap::Args))]
 pub struct ContentWords {}
 
-#[cfg(feature = "describe")]
-impl utoipa::IntoParams for ContentWords {
-    fn into_params(
-        _: impl Fn() -> Option<utoipa::openapi::path::ParameterIn>,
-    ) -> Vec<utoipa::openapi::path::Parameter> {
-        Vec::new()
-    }
-}
+no_parameters!(ContentWords);
 
 /// The stop words that the texts use in a language whose list lacks them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -54,7 +48,7 @@ impl Question for ContentWords {
     const QUOTES_TEXTS: bool = false;
     const HIDES_WORDS: bool = true;
 
-    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<ContentWordList, C::Error> {
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<ContentWordList, Error> {
         if options.stop_lists.len() < 2 {
             return Ok(ContentWordList::default());
         }
@@ -62,17 +56,18 @@ impl Question for ContentWords {
         let lists = Lists::new(corpus.mode(), &options.stop_lists);
         let tally = Mutex::new(Tally::new(&lists));
         let stride = corpus.bytes().unwrap_or(0).div_ceil(SAMPLE_BYTES).max(1) as usize;
-        corpus.scan(
+        corpus.read(
             &Scan::all_words(corpus.mode()),
-            |_| (),
-            |(), segment| {
+            None,
+            &|| (),
+            &|(), segment| {
                 let text = segment.own();
                 let sampled = (text.len() / stride).max(SAMPLED_BYTES_MIN).min(text.len());
                 let sentences = lists.sentences(&text[..sampled]);
                 tally.lock().add(&sentences);
                 Ok(())
             },
-            Ok,
+            &Ok,
         )?;
 
         Ok(ContentWordList { words: tally.into_inner().content_words(&lists) })

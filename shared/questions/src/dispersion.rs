@@ -1,16 +1,13 @@
 //! Dispersion: where a word or phrase occurs in each text, and how evenly it is distributed over the texts.
 
-use crate::corpus::{Searched, check_field, search};
-use crate::fields::Field;
 use crate::report::{Block, counted, row};
-use crate::row_groups::{self, Item, Items, Task};
-use crate::survey::{Aim, Lookup, Search};
-use crate::{Answer, Corpus, Error, Options, Question, Scan, Syntax, Text, is_phrase, question_mark_hint};
+use crate::{Answer, Corpus, Error, Options, Question, Syntax, is_phrase, question_mark_hint};
+use corpus::tasks::{Measure, Places, Tallied, Tally};
+use corpus::{Group, Texts};
 use measures::Dispersion::{Dp, DpNorm, JuillandD};
 use measures::{Distribution, Part, per_million};
 use search::HitPositions;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use tables::{Cell, Sheet};
 use words::Mode;
 
@@ -40,7 +37,7 @@ pub struct SpreadList {
     pub mode: Mode,
     /// The number of hits in all texts.
     pub hits: u64,
-    /// In the order of their names.
+    /// In the order of their names. A table stands for its rows, but the measures below are of single rows.
     pub texts: Vec<SpreadView>,
     /// The number of texts with hits, and of texts with words.
     pub range: [u64; 2],
@@ -96,27 +93,11 @@ pub struct GroupView {
     pub per_million: f64,
 }
 
-type TextHits = (Text, Searched<HitPositions>);
-
-/// Returns `None` if the corpus has to be scanned instead.
-fn survey<C: Corpus>(corpus: &C, phrase: &str) -> Result<Option<Vec<TextHits>>, C::Error> {
-    let sizes = Lookup::searched(Vec::new(), Vec::new());
-    let Some(mut texts) = sizes.searched_texts(corpus, |_| Ok(HitPositions::default()))? else {
-        return Ok(None);
-    };
-    let search = Search { queries: vec![corpus.syntax().portable(phrase)?], aim: Aim::Positions };
-    let Some(found) = search.run(corpus, (0, 0))? else { return Ok(None) };
-    for (text, positions) in found.positions {
-        texts[text].1.hits = positions;
-    }
-    Ok(Some(texts))
-}
-
 impl Question for Dispersion {
     type Answer = SpreadList;
     const NAME: &str = "dispersion";
     const OPERATION: &str = "show_dispersion";
-    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "parts", "headings"];
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "parts", "headings", "by_text"];
     const QUOTES_TEXTS: bool = false;
 
     fn patterns(&self, _: &Syntax) -> Vec<&str> {
@@ -131,30 +112,33 @@ impl Question for Dispersion {
         is_phrase(mode, &self.phrase)
     }
 
-    fn takes_rows(&self) -> bool {
-        true
-    }
-
-    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<SpreadList, C::Error> {
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<SpreadList, Error> {
         let Dispersion { phrase, by } = self.clone();
         let mode = corpus.mode();
-        check_field(corpus, by.as_deref())?;
-        let scan = Scan::new(corpus.syntax().query(&phrase)?, 0, 0);
-        let texts = match survey(corpus, &phrase)? {
-            Some(texts) => texts,
-            None => search(
-                corpus,
-                &scan,
-                |segment| Ok(HitPositions::of(&scan.query, segment)),
-                HitPositions::join,
-            )?,
+        corpus.check_field(by.as_deref())?;
+        let places = match (options.view_only, options.by_text) {
+            (true, _) => Places::Nowhere,
+            (false, true) => Places::Everywhere,
+            (false, false) => Places::OutsideTables,
         };
-        let figures = Figures::of(corpus, &phrase, texts)?;
-        let field = by.as_deref().map(|field| Field::read(corpus, field)).transpose()?;
-        let groups =
-            field.map(|field| field.indexes().into_iter().map(|group| figures.group(group)).collect());
+        let mut tally = Tally::new(Measure::Always).with_places(places);
+        tally.add_search(vec![options.syntax(corpus).pattern(&phrase)?]);
+        let figures = Figures::of(corpus, corpus.run(&tally)?)?;
+
+        let mut groups = None;
+        if by.is_some() {
+            groups = Some(
+                options
+                    .groups(corpus, by.as_deref())?
+                    .into_iter()
+                    .map(|group| figures.group(group))
+                    .collect(),
+            );
+        }
+        let texts: Vec<SpreadView> =
+            options.groups(corpus, None)?.into_iter().map(|text| figures.view(text, options)).collect();
+
         let all = Distribution::over(figures.parts.iter().copied());
-        let texts = figures.views(options.view_only, &|warning| corpus.warn(warning));
         let measures = [Dp, DpNorm, JuillandD];
         let [dp, dp_norm, juilland_d] = measures.map(|measure| all.measure(measure));
         let formulas = measures.iter().filter_map(|measure| all.explain(*measure)).collect();
@@ -196,104 +180,55 @@ impl Question for Dispersion {
     }
 }
 
-/// Of all texts, by their indexes.
 struct Figures<'a> {
-    items: Items<'a>,
+    texts: &'a Texts,
+    /// The figures of each text, by its index.
     parts: Vec<Part>,
-    positions: BTreeMap<usize, HitPositions>,
-    /// Of the texts that are not rows.
-    bytes: Vec<u64>,
+    tallied: Tallied,
 }
 
 impl<'a> Figures<'a> {
-    /// Adds the rows to the other texts.
-    fn of<C: Corpus>(corpus: &'a C, phrase: &str, texts: Vec<TextHits>) -> Result<Figures<'a>, C::Error> {
-        let (texts, searched): (Vec<Text>, Vec<_>) = texts.into_iter().unzip();
-        let items = Items { texts, rows: corpus.rows() };
-        let query = corpus.syntax().portable(phrase)?;
-
-        let mut parts = vec![Part { words: 0, hits: 0 }; items.len()];
-        let tally = Task::Tally { patterns: vec![(query.clone(), 0)], words: Vec::new(), needs_sizes: true };
-        let of_rows = row_groups::run(corpus, &tally, None)?;
-        for (index, words) in of_rows.sizes {
-            parts[index as usize].words = words.into();
+    fn of(corpus: &'a Corpus<'_>, tallied: Tallied) -> Result<Figures<'a>, Error> {
+        let mut parts: Vec<Part> =
+            tallied.sizes(corpus)?.iter().map(|words| Part { words: *words, hits: 0 }).collect();
+        for (text, hits) in &tallied.hits[0] {
+            parts[*text].hits = *hits;
         }
-        for (index, hits) in of_rows.hits.into_values().flatten() {
-            parts[index as usize].hits = hits.into();
-        }
-
-        let mut positions = BTreeMap::new();
-        if items.are_listed() {
-            positions = Search { queries: vec![query], aim: Aim::Positions }.in_rows(corpus)?.positions;
-        }
-        let bytes = searched.iter().map(|text| text.bytes).collect();
-        for (text, Searched { hits, words, .. }) in searched.into_iter().enumerate() {
-            let index = items.index_of_text(text);
-            parts[index] = Part { words, hits: hits.hits };
-            positions.insert(index, hits);
-        }
-        Ok(Figures { items, parts, positions, bytes })
+        Ok(Figures { texts: corpus.texts()?, parts, tallied })
     }
 
-    fn group(&self, (value, indexes): (Option<String>, Vec<usize>)) -> GroupView {
-        let total = indexes.iter().map(|index| self.parts[*index].words).sum();
-        let hits = indexes.iter().map(|index| self.parts[*index].hits).sum();
+    fn group(&self, (value, indexes): Group) -> GroupView {
+        let Part { words: total, hits } = self.sum(&indexes);
         GroupView { value, texts: indexes.len() as u64, total, hits, per_million: per_million(hits, total) }
     }
 
-    /// One for each text. If there are too many rows, those of a table share one.
-    fn views(&self, view_only: bool, warn: &dyn Fn(String)) -> Vec<SpreadView> {
-        let empty = |Text { id, name, .. }| SpreadView {
-            document: id,
-            name,
-            bytes: 0,
-            total: 0,
-            hits: 0,
-            per_million: 0.0,
-            places: Vec::new(),
-        };
+    fn sum(&self, indexes: &[usize]) -> Part {
+        let parts = || indexes.iter().map(|index| self.parts[*index]);
+        Part { words: parts().map(|part| part.words).sum(), hits: parts().map(|part| part.hits).sum() }
+    }
 
-        let mut views = Vec::new();
-        let mut of_tables = BTreeMap::new();
-        for (index, part) in self.parts.iter().enumerate() {
-            let (bytes, table) = match (self.items.item(index), self.items.rows) {
-                (Item::Text(text), _) => (self.bytes[text], None),
-                (Item::Row(slot), rows) => {
-                    let list = &rows.expect("only a list of rows has slots").list;
-                    (
-                        list.length(slot).into(),
-                        (!self.items.are_listed()).then_some((list, list.table_of(slot))),
-                    )
-                }
-            };
-            let mut at = views.len();
-            match table {
-                Some((_, table)) if of_tables.contains_key(&table) => at = of_tables[&table],
-                Some((list, table)) => {
-                    of_tables.insert(table, at);
-                    views.push(empty(list.table_text(table)));
-                }
-                None => views.push(empty(Text {
-                    id: self.items.id(index),
-                    name: self.items.name(index),
-                    ..Text::default()
-                })),
+    /// The view of a text, or of a table. The places in a table are those of its rows that have hits.
+    fn view(&self, (name, indexes): Group, options: &Options) -> SpreadView {
+        let Part { words: total, hits } = self.sum(&indexes);
+        let mut of_rows = HitPositions::default();
+        let mut bytes = 0;
+        for index in &indexes {
+            if self.parts[*index].hits > 0 && !options.view_only {
+                of_rows.add_hit(bytes);
             }
-
-            let view = &mut views[at];
-            view.bytes += bytes;
-            view.total += part.words;
-            view.hits += part.hits;
-            view.per_million = per_million(view.hits, view.total);
-            if let Some(positions) = self.positions.get(&index).filter(|_| !view_only) {
-                view.places = positions.positions(bytes);
-            }
+            bytes += self.texts.bytes_of(*index);
         }
 
-        if !of_tables.is_empty() {
-            warn("the rows of each table are listed together, because there are so many. The measures are of single rows".to_owned());
+        let places = self.tallied.places.get(&(indexes[0] as u32)).unwrap_or(&of_rows);
+        SpreadView {
+            document: options.ids(self.texts, &indexes[..1]).remove(0),
+            name: name.unwrap_or_default(),
+            bytes,
+            total,
+            hits,
+            per_million: per_million(hits, total),
+            places: places.positions(bytes),
         }
-        views
     }
 }
 

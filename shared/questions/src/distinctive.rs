@@ -1,27 +1,22 @@
 //! The keywords of each text, part or group, compared with all the others.
 
-mod ranges;
-
-pub(crate) use ranges::is_due_to;
-
-use crate::budget::{Budget, Pace};
-use crate::corpus::{ROW_BYTES, check_field, check_memory, count_each};
-use crate::fields::Field;
-use crate::report::{Block, row};
-use crate::row_groups::{Items, count_by_class};
-use crate::survey::Lookup;
-use crate::{Answer, Corpus, Error, ErrorKind, Hidden, Options, Question, Text, check_range};
-use measures::{Comparison, Keyness, Keyword, Keywords};
-use ranges::Ranged;
+use crate::report::{Block, counted, row};
+use crate::{Answer, Corpus, Error, ErrorKind, Hidden, Options, Question, check_range};
+use corpus::tasks::{ClassKeyword, Lists, Range, Ranges, Terms};
+use corpus::{Budget, Classes, Group, NONE, Pace, ROW_BYTES};
+use measures::{Comparison, Keyness, Keyword, Keywords, Part};
 use serde::{Deserialize, Serialize};
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::collections::BTreeMap;
 use tables::Sheet;
-use words::{Entry, Mode, SINGLE_THREAD, Table, WordMap};
+use words::{Entry, Mode, Table, WordMap};
 
 const TOP_MAX: usize = 1000;
 
-/// A name, and the indexes of its texts. The texts without the field have no name.
-type Group = (Option<String>, Vec<usize>);
+/// A warning names at most this many keywords.
+const NAMED_MAX: usize = 5;
+
+/// A keyword with the number of its group.
+type Found = (usize, Keyword<String>);
 
 /// Find the words that set each text, chapter or group apart from the others
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -96,49 +91,11 @@ pub struct KeywordView {
     pub due_to: Option<String>,
 }
 
-/// The word list of each text, with word forms grouped.
-pub(crate) fn table_of_each<C: Corpus>(corpus: &C) -> Result<Vec<(Text, Table)>, C::Error> {
-    let forms = corpus.syntax().groups;
-    let held = AtomicUsize::new(0);
-    let keep = |table: Table| {
-        let bytes = table.as_bytes().len();
-        check_memory(corpus, held.fetch_add(bytes, Relaxed) + bytes)?;
-        Ok::<_, Error>(forms.as_ref().map(|forms| forms.regroup(&table)).unwrap_or(table))
-    };
-
-    let texts = corpus.texts().unwrap_or_default().iter();
-    let mut texts: Vec<_> = texts.map(|text| (text.clone(), Table::empty(corpus.mode()))).collect();
-    let is_complete = Lookup::all().for_each(corpus, corpus.mode(), &mut |looked| {
-        texts[looked.text].1 = keep(looked.words.table)?;
-        Ok(())
-    })?;
-    if is_complete {
-        return Ok(texts);
-    }
-
-    drop(texts);
-    held.store(0, Relaxed);
-    count_each(corpus, corpus.mode(), |counts, _| keep(counts.into_table(SINGLE_THREAD)))
-}
-
-/// The word list of the rows in each class, with word forms grouped. It is empty if there are no rows.
-fn tables_of_rows<C: Corpus>(corpus: &C, classes: &[u32], number: usize) -> Result<Vec<Table>, C::Error> {
-    if corpus.rows().is_none() {
-        return Ok(Vec::new());
-    }
-
-    let mut tables = count_by_class(corpus, Some(classes), number)?;
-    if let Some(forms) = corpus.syntax().groups {
-        tables.iter_mut().for_each(|table| *table = forms.regroup(table));
-    }
-    Ok(tables)
-}
-
 impl Question for Distinctive {
     type Answer = KeywordList;
     const NAME: &str = "keywords";
     const OPERATION: &str = "list_keywords";
-    const ANALYSIS: &[&str] = &["forms", "lemmas", "parts", "headings"];
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "parts", "headings", "length", "by_text"];
     const QUOTES_TEXTS: bool = false;
     const HIDES_WORDS: bool = true;
 
@@ -146,12 +103,35 @@ impl Question for Distinctive {
         check_range("top", self.top, 1..=TOP_MAX)
     }
 
-    fn takes_rows(&self) -> bool {
-        self.by.is_some()
-    }
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<KeywordList, Error> {
+        let groups = self.groups(corpus, options)?;
+        let texts = corpus.texts()?;
+        let classes = texts.classes(groups.iter().map(|(_, indexes)| indexes));
+        let lists =
+            options.syntax(corpus).regrouped(corpus.run_by(&Lists::new(corpus, classes.len), &classes)?);
+        let found = self.keywords(corpus, &groups, lists, &options.hidden)?;
+        let ranges = ranges_of(corpus, options, &groups, classes, &found)?;
 
-    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<KeywordList, C::Error> {
-        self.keywords(corpus, options)
+        let view = |((group, Keyword { word, comparison }), range): (Found, Range)| {
+            let (name, indexes) = &groups[group];
+            KeywordView {
+                name: name.clone(),
+                document: options.ids(texts, &indexes[..1]).remove(0),
+                word,
+                count: comparison.here,
+                elsewhere: comparison.there,
+                g2: comparison.measure(Keyness::G2).unwrap_or_default(),
+                log_ratio: comparison.measure(Keyness::LogRatio).unwrap_or_default(),
+                texts: if indexes.len() == 1 { 1 } else { range.texts },
+                due_to: range.due_to.filter(|_| !self.exclusive).map(|index| texts.name(index as usize)),
+            }
+        };
+        let keywords: Vec<KeywordView> = found.into_iter().zip(ranges).map(view).collect();
+
+        if let Some(warning) = warning_of_single_texts(&keywords) {
+            corpus.warn(warning);
+        }
+        Ok(KeywordList { mode: corpus.mode(), by: self.by.clone(), keywords })
     }
 
     fn report<'a>(&self, list: &'a KeywordList) -> Result<Vec<Block<'a>>, Error> {
@@ -163,95 +143,51 @@ impl Question for Distinctive {
 }
 
 impl Distinctive {
-    fn keywords<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<KeywordList, C::Error> {
-        check_field(corpus, self.by.as_deref())?;
-        let mode = corpus.mode();
-        let (texts, tables): (Vec<Text>, Vec<Table>) = table_of_each(corpus)?.into_iter().unzip();
-        let items = Items { texts, rows: corpus.rows() };
-        let groups = self.groups(corpus, &items)?;
-
-        let classes = items.classes(groups.iter().map(|(_, indexes)| indexes));
-        let of_rows = tables_of_rows(corpus, &classes, groups.len())?;
-
-        // Like is compared with like: the texts without the field are no reference for two values or more.
-        let apart = groups.iter().position(|(value, _)| value.is_none()).filter(|_| groups.len() > 2);
-        let alike = (0..groups.len()).filter(|group| Some(*group) != apart);
-        let tables_of = |group: usize| {
-            let texts = ranges::texts_among(&items, &groups[group].1, &tables);
-            texts.into_iter().map(|(_, table)| table).chain(of_rows.get(group))
-        };
-
-        let mut all = WordMap::default();
-        let mut total = 0;
-        let mut held = tables.iter().chain(&of_rows).map(|table| table.as_bytes().len()).sum();
-        for table in alike.clone().flat_map(tables_of) {
-            corpus.budget().checkpoint()?;
-            all.add_table(table);
-            total += table.totals().total;
-        }
-
-        let mut found = Vec::new();
-        for group in alike.chain(apart) {
-            let indexes = &groups[group].1;
-            let texts = ranges::texts_among(&items, indexes, &tables);
-            let own = Table::merge(mode, &tables_of(group).cloned().collect::<Vec<_>>());
-            if Some(group) == apart {
-                all.add_table(&own);
-                total += own.totals().total;
+    /// The name and the indexes of each text or group. There are two at least.
+    fn groups(&self, corpus: &Corpus<'_>, options: &Options) -> Result<Vec<Group>, Error> {
+        let mut groups = options.groups(corpus, self.by.as_deref())?;
+        groups.retain(|(_, indexes)| !indexes.is_empty());
+        let hint = match &groups[..] {
+            [_, _, ..] => return Ok(groups),
+            [(_, rows)] if self.by.is_none() && rows.len() > 1 => {
+                "a table counts as one text. Group its rows with the option by, or compare each row with by_text"
             }
-
-            let class = group as u32;
-            let best = self.keywords_of(&own, &all, total, &options.hidden, corpus.budget())?;
-            held += best.len() * ROW_BYTES;
-            check_memory(corpus, held)?;
-
-            let ranges = ranges::of(&best, &texts, indexes.len(), corpus.budget())?;
-            found.extend(best.into_iter().zip(ranges).map(|(keyword, range)| Ranged {
-                class,
-                keyword,
-                range,
-            }));
-        }
-        found.sort_by_key(|ranged| ranged.class);
-        ranges::add_rows(corpus, &classes, &mut found)?;
-
-        let view = |Ranged { class, keyword: Keyword { word, comparison }, range }| {
-            let (name, indexes) = &groups[class as usize];
-            KeywordView {
-                name: name.clone(),
-                document: items.id(indexes[0]),
-                word,
-                count: comparison.here,
-                elsewhere: comparison.there,
-                g2: comparison.measure(Keyness::G2).unwrap_or_default(),
-                log_ratio: comparison.measure(Keyness::LogRatio).unwrap_or_default(),
-                texts: range.texts,
-                due_to: range
-                    .due_to
-                    .filter(|_| !self.exclusive && indexes.len() > 1)
-                    .map(|index| items.name(index)),
-            }
+            _ => "select several texts or groups, or divide a text with the option parts",
         };
-        let keywords: Vec<KeywordView> = found.into_iter().map(view).collect();
-
-        if let Some(warning) = ranges::warning(&keywords) {
-            corpus.warn(warning);
-        }
-        Ok(KeywordList { mode, by: self.by.clone(), keywords })
+        Err(ErrorKind::Invalid.error("there is nothing to compare with", hint))
     }
 
-    /// The name and the indexes of each text or group. There are two at least.
-    fn groups<C: Corpus>(&self, corpus: &C, items: &Items<'_>) -> Result<Vec<Group>, C::Error> {
-        let mut groups = match &self.by {
-            Some(field) => Field::read(corpus, field)?.indexes(),
-            None => (0..items.len()).map(|index| (Some(items.name(index)), vec![index])).collect(),
-        };
-        groups.retain(|(_, indexes)| !indexes.is_empty());
-        if groups.len() < 2 {
-            let hint = "select several texts or groups, or divide a text with the option parts";
-            return Err(ErrorKind::Invalid.error("there is nothing to compare with", hint).into());
+    /// The keywords of all groups, in order, given the word list of each.
+    fn keywords(
+        &self,
+        corpus: &Corpus<'_>,
+        groups: &[Group],
+        lists: Vec<Table>,
+        hidden: &Hidden,
+    ) -> Result<Vec<Found>, Error> {
+        // Like is compared with like: the texts without the field, which come last, are no reference for two values or more.
+        let apart = groups.iter().position(|(value, _)| value.is_none()).filter(|_| groups.len() > 2);
+        let mut all = WordMap::default();
+        let mut total = 0;
+        for list in &lists[..apart.unwrap_or(lists.len())] {
+            corpus.budget().checkpoint()?;
+            all.add_table(list);
+            total += list.totals().total;
         }
-        Ok(groups)
+
+        let mut held: usize = lists.iter().map(|list| list.as_bytes().len()).sum();
+        let mut found = Vec::new();
+        for (group, list) in lists.into_iter().enumerate() {
+            if Some(group) == apart {
+                all.add_table(&list);
+                total += list.totals().total;
+            }
+            let best = self.keywords_of(&list, &all, total, hidden, corpus.budget())?;
+            held += best.len() * ROW_BYTES;
+            corpus.check_memory(held)?;
+            found.extend(best.into_iter().map(|keyword| (group, keyword)));
+        }
+        Ok(found)
     }
 
     /// The keywords of one group. `all` and `total` are of all groups, this one included.
@@ -300,6 +236,53 @@ impl Distinctive {
     }
 }
 
+/// Looks each keyword up in the texts of its group, unless that has only one.
+fn ranges_of(
+    corpus: &Corpus<'_>,
+    options: &Options,
+    groups: &[Group],
+    mut classes: Classes,
+    found: &[Found],
+) -> Result<Vec<Range>, Error> {
+    let mut is_needed = vec![false; groups.len()];
+    let forms = options.syntax(corpus).groups;
+    let mut numbers = BTreeMap::new();
+    let mut terms = Terms::default();
+    let mut keywords = Vec::new();
+    for (group, Keyword { word, comparison }) in found {
+        is_needed[*group] = groups[*group].1.len() > 1;
+        let next = numbers.len() as u32;
+        let term = *numbers.entry(word).or_insert_with(|| {
+            match &forms {
+                Some(forms) => forms.members(word.as_bytes()).for_each(|(form, _)| terms.push(form, next)),
+                None => terms.push(word.as_bytes(), next),
+            }
+            next
+        });
+        let here = Part { words: comparison.words_here, hits: comparison.here };
+        let there = Part { words: comparison.words_there, hits: comparison.there };
+        keywords.push(ClassKeyword { class: *group as u32, term, here, there });
+    }
+    if !is_needed.contains(&true) {
+        return Ok(vec![Range::default(); found.len()]);
+    }
+
+    for class in classes.of_texts.iter_mut().filter(|class| **class != NONE && !is_needed[**class as usize]) {
+        *class = NONE;
+    }
+    corpus.run_by(&Ranges::new(terms, keywords), &classes)
+}
+
+fn warning_of_single_texts(keywords: &[KeywordView]) -> Option<String> {
+    let lone: Vec<String> =
+        keywords.iter().filter_map(|it| Some(format!("“{}” ({})", it.word, it.due_to.as_ref()?))).collect();
+    let named = lone[..lone.len().min(NAMED_MAX)].join(", ");
+    let others = if lone.len() > NAMED_MAX { " and others" } else { "" };
+    (!lone.is_empty()).then(|| {
+        format!("single texts account for {}: {named}{others}", counted(lone.len() as u64, "keyword"))
+    })
+}
+
 impl Answer for KeywordList {
     fn sheet(&self) -> Sheet<'_> {
         let mut head = vec!["keyword of", "word", "count", "elsewhere", "G2", "log ratio"];
@@ -319,8 +302,8 @@ impl Answer for KeywordList {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Analysis;
-    use crate::testing::ask;
+    use crate::testing::{answer, ask};
+    use crate::{Analysis, Common};
 
     #[test]
     fn texts_without_the_field_are_a_reference_only_for_a_single_value() {
@@ -336,5 +319,19 @@ mod tests {
         assert_eq!(keywords(&[&low, &novel, &high], Some("low")), ["crash"]);
         assert_eq!(keywords(&[&low, &novel, &high], None), ["emma"]);
         assert_eq!(keywords(&[&low, &novel], Some("low")), ["app", "crash"]);
+    }
+
+    #[test]
+    fn a_keyword_from_one_text_is_reported() {
+        let texts = [("a", "sea ahab "), ("a", "sea the "), ("b", "the road "), ("b", "the road ")];
+        let texts = texts.map(|(key, words)| format!("{key}\t{}", words.repeat(20)));
+        let question = Distinctive { by: Some("key".into()), ..Distinctive::default() };
+        let found =
+            answer(question, Analysis::default(), Common::default(), &texts.each_ref().map(String::as_str))
+                .unwrap();
+
+        let ranges: Vec<_> = found.answer.keywords.iter().map(|it| (&*it.word, it.texts)).collect();
+        assert_eq!(ranges[..2], [("sea", 2), ("ahab", 1)]);
+        assert_eq!(found.warnings, ["single texts account for 1 keyword: “ahab” (0)"]);
     }
 }

@@ -14,9 +14,9 @@ pub use answer::{Form, Forms};
 pub(crate) use rules::Rules;
 pub use rules::{STEMMER, languages};
 
-use crate::budget::{Budget, Pace, build_once, cache_key};
-use crate::corpus::WORD_BYTES;
 use crate::{Error, Hidden};
+use corpus::WORD_BYTES;
+use corpus::{Budget, Pace, build_once, cache_key};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

@@ -2,31 +2,19 @@
 //!
 //! Each figure is the one that [`dispersion`](crate::dispersion) gives for that word, but the texts are read only once.
 
-use crate::budget::{Budget, Pace};
-use crate::corpus::{Searched, WORD_BYTES, check_field, search};
-use crate::fields::Field;
 use crate::list;
 use crate::report::{Block, row};
-use crate::row_groups::{self, Items, Task};
-use crate::survey::{Aim, Lookup, Search, count_hits};
-use crate::syntax::PortableQuery;
-use crate::{Answer, Content, Corpus, Error, ErrorKind, Options, Question, Scan, Syntax, Text, is_phrase};
-use base::ids::Hash;
+use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Syntax, is_phrase};
 use base::limits;
+use corpus::tasks::{Measure, Tally};
 use measures::per_million;
-use search::{Query, Segment};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use tables::{Cell, Sheet};
-use words::{Mode, Table, WordMap, for_each_token, is_pair};
+use words::{Mode, for_each_token};
 
 /// A search skips most of a text, so a few searches are faster than looking at every word once.
 const SEARCHED_WORDS_MAX: usize = 8;
-
-/// Texts count as equal if they agree in their size, and in this much of each segment. Hashing all of it would slow a search down.
-const HASHED_BYTES_MAX: usize = 8 << 10;
 
 /// What a cell costs in an answer.
 const CELL_BYTES: usize = 64;
@@ -89,7 +77,7 @@ pub struct FrequencyTable {
 pub struct FrequencyColumn {
     /// The name of the text, or the value. `null` for the texts without the field.
     pub name: Option<String>,
-    /// The ids of its stored texts, or the path of its file.
+    /// The ids of its stored texts, or the path of its file. A table stands for its rows.
     pub documents: Vec<String>,
     /// The number of words.
     pub total: u64,
@@ -111,7 +99,7 @@ impl Question for Frequencies {
     type Answer = FrequencyTable;
     const NAME: &str = "frequencies";
     const OPERATION: &str = "show_frequencies";
-    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "names", "parts", "headings"];
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "names", "parts", "headings", "by_text"];
     const QUOTES_TEXTS: bool = false;
 
     fn read_files<E>(&mut self, read: impl Fn(&Path) -> Result<String, E>) -> Result<(), E> {
@@ -121,11 +109,11 @@ impl Question for Frequencies {
     }
 
     fn patterns(&self, syntax: &Syntax) -> Vec<&str> {
-        split(&self.words, syntax.regex).into_iter().map(|row| syntax.row(row).1).collect()
+        split(&self.words, syntax.is_regex()).into_iter().map(|row| syntax.row(row).1).collect()
     }
 
     fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
-        Matcher::new(syntax, &split(&self.words, syntax.regex)).map(drop)
+        tally_of(syntax, &split(&self.words, syntax.is_regex()), Measure::Always).map(drop)
     }
 
     fn reveals_order(&self, mode: Mode) -> bool {
@@ -134,37 +122,31 @@ impl Question for Frequencies {
 
     fn reveals_order_with(&self, syntax: &Syntax) -> bool {
         let mut rows = split(&self.words, false).into_iter();
-        rows.any(|row| is_phrase(syntax.mode, syntax.row(row).1))
+        rows.any(|row| is_phrase(syntax.mode(), syntax.row(row).1))
     }
 
-    fn takes_rows(&self) -> bool {
-        self.by.is_some()
-    }
-
-    fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<FrequencyTable, C::Error> {
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<FrequencyTable, Error> {
         let mode = corpus.mode();
-        let syntax = corpus.syntax();
-        let words = split(&self.words, syntax.regex);
-        check_field(corpus, self.by.as_deref())?;
-        let tally = Matcher::new(&syntax, &words)?.tally(corpus, true)?;
-        let items = &tally.items;
-        let groups = match &self.by {
-            Some(field) => Field::read(corpus, field)?.indexes(),
-            None => (0..items.len()).map(|index| (Some(items.name(index)), vec![index])).collect(),
-        };
-        check_cells(corpus, groups.len() * words.len())?;
+        let syntax = options.syntax(corpus);
+        let words = split(&self.words, syntax.is_regex());
+        corpus.check_field(self.by.as_deref())?;
+        let tallied = corpus.run(&tally_of(&syntax, &words, Measure::Always)?)?;
 
-        let classes = items.classes(groups.iter().map(|(_, indexes)| indexes));
-        let column = |(name, indexes): (Option<String>, Vec<usize>)| FrequencyColumn {
+        let texts = corpus.texts()?;
+        let groups = options.groups(corpus, self.by.as_deref())?;
+        check_cells(corpus, groups.len() * words.len())?;
+        let classes = texts.classes(groups.iter().map(|(_, indexes)| indexes));
+        let totals = classes.sums(tallied.sizes(corpus)?.iter().copied().enumerate());
+        let column = |((name, indexes), total): (corpus::Group, u64)| FrequencyColumn {
             name,
-            documents: items.ids(&indexes),
-            total: indexes.iter().map(|index| tally.words[*index]).sum(),
+            documents: options.ids(texts, &indexes),
+            total,
         };
-        let columns: Vec<FrequencyColumn> = groups.into_iter().map(column).collect();
+        let columns: Vec<FrequencyColumn> = groups.into_iter().zip(totals).map(column).collect();
 
         let mut rows = Vec::new();
         for (term, word) in words.iter().enumerate() {
-            let hits = tally.sums(term, &classes, columns.len());
+            let hits = tallied.sums(term, &classes);
             let rate = |(hits, column): (&u64, &FrequencyColumn)| {
                 (column.total > 0).then(|| per_million(*hits, column.total))
             };
@@ -211,256 +193,55 @@ impl Answer for FrequencyTable {
     }
 }
 
-/// Counts the hits of all rows in a segment.
-pub(crate) struct Matcher {
-    scan: Scan,
-    rows: Vec<Term>,
-    /// The words of all [`Term::Word`]s.
-    words: WordMap,
-}
-
-type RowHits = (Text, Searched<Vec<u64>>);
-
-/// The figures of all texts, by their indexes.
-pub(crate) struct Tally<'a> {
-    pub items: Items<'a>,
-    pub words: Vec<u64>,
-    /// By term: the texts that have hits, each with their number.
-    pub hits: Vec<Vec<(usize, u64)>>,
-}
-
-impl Tally<'_> {
-    /// The hits of a term in each of this many classes.
-    pub fn sums(&self, term: usize, classes: &[u32], number: usize) -> Vec<u64> {
-        let mut sums = vec![0; number];
-        for (index, hits) in &self.hits[term] {
-            if let Some(sum) = sums.get_mut(classes[*index] as usize) {
-                *sum += hits;
-            }
-        }
-        sums
-    }
-}
-
 /// Bounds the figures of one answer, and reserves their memory.
-pub(crate) fn check_cells<C: Corpus>(corpus: &C, cells: usize) -> Result<(), Error> {
+pub(crate) fn check_cells(corpus: &Corpus<'_>, cells: usize) -> Result<(), Error> {
     let max = limits::FREQUENCY_CELLS_MAX;
-    if C::LIMITS_MEMORY && cells > max {
+    if corpus.limits_memory() && cells > max {
         let message = format!("the number of words times the number of texts exceeds {max}");
         return Err(ErrorKind::TooLarge.error(message, "ask about fewer words or texts"));
     }
     corpus.budget().reserve(cells.saturating_mul(CELL_BYTES))
 }
 
-fn content_of(segment: &Segment) -> Content {
-    let own = segment.own();
-    let mut content = Content::default();
-    if !own.is_empty() {
-        content.add(segment.start(), Hash::of(&own[..own.len().min(HASHED_BYTES_MAX)]), own.len() as u64);
-    }
-    content
-}
-
-enum Term {
-    /// Takes a search of its own.
-    Pattern(Query, PortableQuery),
-    /// The forms of a word. All of these are counted in one pass.
-    Word(Vec<Vec<u8>>),
-}
-
-impl Matcher {
-    pub fn new(syntax: &Syntax, given: &[&str]) -> Result<Matcher, Error> {
-        let mode = syntax.mode;
-        let too_many = |what, max| {
-            ErrorKind::Invalid.error(format!("a table can have at most {max} {what}"), "split the list")
-        };
-        match given.len() {
-            0 => return Err(ErrorKind::Invalid.error("the list of words is empty", "give at least one word")),
-            1..=limits::FREQUENCY_WORDS_MAX => {}
-            _ => return Err(too_many("words", limits::FREQUENCY_WORDS_MAX)),
-        }
-        let mut scan = Scan::all_words(mode);
-        let mut rows = Vec::new();
-        let mut words = WordMap::default();
-        for pattern in given.iter().map(|row| syntax.row(row).1) {
-            let query = syntax
-                .query(pattern)
-                .map_err(|error| Error { message: format!("\"{pattern:.40}\": {error}"), ..error })?;
-            if query.words() > scan.query.words() {
-                scan.query = query.clone();
-            }
-            scan.span.left = scan.span.left.max(query.reach());
-            scan.span.right = scan.span.left;
-            let mut tokens = Vec::new();
-            if given.len() > SEARCHED_WORDS_MAX && !syntax.regex && !pattern.contains(['*', '?', '|', '\\']) {
-                for_each_token(mode, pattern.as_bytes(), |word, _| tokens.push(word.to_vec()));
-            }
-            rows.push(match <[_; 1]>::try_from(tokens) {
-                Ok([word]) => {
-                    let forms = syntax.groups.as_ref().and_then(|groups| groups.search(&word));
-                    let forms =
-                        forms.map_or(vec![word], |forms| forms.into_iter().map(String::into_bytes).collect());
-                    forms.iter().for_each(|form| words.add(form, 1));
-                    Term::Word(forms)
-                }
-                Err(_) => Term::Pattern(query, syntax.portable(pattern)?),
-            });
-            if rows.iter().filter(|row| matches!(row, Term::Pattern(..))).count()
-                > limits::FREQUENCY_PATTERNS_MAX
-            {
-                return Err(too_many("phrases or words with wildcards", limits::FREQUENCY_PATTERNS_MAX));
-            }
-        }
-        Ok(Matcher { scan, rows, words })
+/// The task that counts the hits of each of these rows.
+pub(crate) fn tally_of(syntax: &Syntax, rows: &[&str], measure: Measure) -> Result<Tally, Error> {
+    let too_many = |what, max| {
+        ErrorKind::Invalid.error(format!("a table can have at most {max} {what}"), "split the list")
+    };
+    match rows.len() {
+        0 => return Err(ErrorKind::Invalid.error("the list of words is empty", "give at least one word")),
+        1..=limits::FREQUENCY_WORDS_MAX => {}
+        _ => return Err(too_many("words", limits::FREQUENCY_WORDS_MAX)),
     }
 
-    /// Unless it `needs_sizes`, the rows of tables may have 0 for their numbers of words.
-    pub fn tally<'a, C: Corpus>(&self, corpus: &'a C, needs_sizes: bool) -> Result<Tally<'a>, C::Error> {
-        let (texts, searched): (Vec<Text>, Vec<_>) = self.search(corpus)?.into_iter().unzip();
-        let items = Items { texts, rows: corpus.rows() };
-        let mut tally = Tally { words: vec![0; items.len()], hits: vec![Vec::new(); self.rows.len()], items };
-        for (text, Searched { hits, words, .. }) in searched.into_iter().enumerate() {
-            let index = tally.items.index_of_text(text);
-            tally.words[index] = words;
-            for (all, hits) in tally.hits.iter_mut().zip(hits).filter(|(_, hits)| *hits > 0) {
-                all.push((index, hits));
-            }
-        }
-
-        let mut patterns = Vec::new();
+    let mut tally = Tally::new(measure);
+    let mut searches = 0;
+    for written in rows.iter().map(|row| syntax.row(row).1) {
+        let pattern =
+            syntax.pattern(written).map_err(|error| error.about(format_args!("\"{written:.40}\"")))?;
         let mut words = Vec::new();
-        for (row, term) in self.rows.iter().zip(0..) {
-            match row {
-                Term::Pattern(_, portable) => patterns.push((portable.clone(), term)),
-                Term::Word(forms) => words.extend(forms.iter().map(|form| (form.clone(), term))),
-            }
+        if rows.len() > SEARCHED_WORDS_MAX && !syntax.is_regex() && !written.contains(['*', '?', '|', '\\']) {
+            for_each_token(syntax.mode(), written.as_bytes(), |word, _| words.push(word.to_vec()));
         }
-        let findings = row_groups::run(corpus, &Task::Tally { patterns, words, needs_sizes }, None)?;
-        for (index, words) in findings.sizes {
-            tally.words[index as usize] = words.into();
+
+        if let [word] = &words[..] {
+            tally.add_words(syntax.forms_of(word).iter().map(Vec::as_slice));
+            continue;
         }
-        for (term, rows) in findings.hits {
-            tally.hits[term as usize]
-                .extend(rows.into_iter().map(|(index, hits)| (index as usize, hits.into())));
+        searches += 1;
+        if searches > limits::FREQUENCY_PATTERNS_MAX {
+            return Err(too_many("phrases or words with wildcards", limits::FREQUENCY_PATTERNS_MAX));
         }
-        Ok(tally)
+        tally.add_search(vec![pattern]);
     }
-
-    /// The hits of each row in each text that is not in a group.
-    fn search<C: Corpus>(&self, corpus: &C) -> Result<Vec<RowHits>, C::Error> {
-        let cells = AtomicUsize::new(0);
-        let is_over = |cells: usize| C::LIMITS_MEMORY && cells > limits::FREQUENCY_CELLS_MAX;
-        check_cells(corpus, corpus.texts().map_or(0, <[_]>::len) * self.rows.len())?;
-
-        if let Some(texts) = self.survey(corpus)? {
-            return Ok(texts);
-        }
-
-        // The number of parts is not known in advance.
-        let add = |(sums, content): &mut (Vec<u64>, Content), (hits, piece): (Vec<u64>, Content)| {
-            if sums.is_empty() && !is_over(cells.fetch_add(hits.len(), Relaxed)) {
-                sums.resize(hits.len(), 0);
-            }
-            sums.iter_mut().zip(hits).for_each(|(sum, hits)| *sum += hits);
-            content.join(piece);
-        };
-        let count = |segment: &Segment| {
-            corpus.budget().reserve(cells.load(Relaxed).saturating_mul(CELL_BYTES))?;
-            Ok((self.count(segment, corpus.budget())?, content_of(segment)))
-        };
-        let texts = search(corpus, &self.scan, count, add)?;
-        check_cells(corpus, cells.into_inner())?;
-
-        let identified =
-            texts.into_iter().map(|(mut text, Searched { hits: (hits, content), bytes, words })| {
-                text.content.get_or_insert(content);
-                (text, Searched { hits, bytes, words })
-            });
-        Ok(identified.collect())
-    }
-
-    /// Looks up single words in the word tables, and searches only for phrases. `None` if the corpus has to be scanned instead.
-    fn survey<C: Corpus>(&self, corpus: &C) -> Result<Option<Vec<RowHits>>, C::Error> {
-        let mut words = Vec::new();
-        let mut patterns = Vec::new();
-        let mut phrases = Vec::new();
-        for (row, term) in self.rows.iter().enumerate() {
-            match term {
-                Term::Word(forms) => words.extend_from_slice(forms),
-                Term::Pattern(query, portable) if !query.is_one_word() => {
-                    phrases.push((row, portable.clone()))
-                }
-                Term::Pattern(query, portable) => match query.plain_words().concat().into_iter().collect() {
-                    Some(mut plain) => words.append(&mut plain),
-                    None => patterns.push(portable.clone()),
-                },
-            }
-        }
-        let lookup = Lookup::searched(words, patterns);
-        let Some(mut texts) = lookup.searched_texts(corpus, |table| self.count_in(table, corpus.budget()))?
-        else {
-            return Ok(None);
-        };
-        if phrases.is_empty() {
-            return Ok(Some(texts));
-        }
-
-        let (rows, queries): (Vec<usize>, _) = phrases.into_iter().unzip();
-        let Some(found) = Search { queries, aim: Aim::Hits }.run(corpus, (0, 0))? else { return Ok(None) };
-        for ((text, query), hits) in found.hits {
-            texts[text].1.hits[rows[query]] = hits;
-        }
-        Ok(Some(texts))
-    }
-
-    /// The hits of each row in a text's table, with 0 for phrases.
-    fn count_in(&self, table: &Table, budget: &dyn Budget) -> Result<Vec<u64>, Error> {
-        budget.reserve(table.totals().unique as usize * WORD_BYTES)?;
-        let found: BTreeMap<Vec<u8>, u64> = table.iter().filter(|(word, _)| !is_pair(word)).collect();
-
-        let pace = Pace::new(budget);
-        let count = |row: &Term| match row {
-            Term::Word(forms) => Ok(forms.iter().filter_map(|form| found.get(form)).sum()),
-            Term::Pattern(query, _) if !query.is_one_word() => Ok(0),
-            Term::Pattern(query, _) => {
-                let mut hits = 0;
-                for (word, count) in &found {
-                    pace.step()?;
-                    if query.matches_word(word) {
-                        hits += count;
-                    }
-                }
-                Ok(hits)
-            }
-        };
-        self.rows.iter().map(count).collect()
-    }
-
-    fn count(&self, segment: &Segment, budget: &dyn Budget) -> Result<Vec<u64>, Error> {
-        let mut found = WordMap::default();
-        if !self.words.is_empty() {
-            for_each_token(self.scan.query.mode(), segment.own(), |word, _| {
-                if self.words.count(word) > 0 {
-                    found.add(word, 1);
-                }
-            });
-        }
-        let count = |row: &Term| match row {
-            Term::Word(forms) => Ok(forms.iter().map(|form| found.count(form)).sum()),
-            Term::Pattern(query, _) => {
-                budget.checkpoint()?;
-                Ok(count_hits(query, segment))
-            }
-        };
-        self.rows.iter().map(count).collect()
-    }
+    Ok(tally)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::dispersion::Dispersion;
-    use crate::testing::Strings;
+    use crate::testing::{Memory, Strings};
 
     fn question(words: &str) -> Frequencies {
         Frequencies { words: vec![words.into()], list: None, by: None, counts: false }
@@ -500,37 +281,11 @@ mod tests {
         }
     }
 
-    /// A shared corpus of empty texts.
-    struct Listed(Vec<Text>);
-
-    impl Corpus for Listed {
-        type Error = Error;
-        type Count = words::Table;
-        const LIMITS_MEMORY: bool = true;
-
-        fn mode(&self) -> Mode {
-            Mode::Words
-        }
-
-        fn texts(&self) -> Option<&[Text]> {
-            Some(&self.0)
-        }
-
-        fn scan<S, T>(
-            &self,
-            _: &Scan,
-            _: impl Fn(Option<usize>) -> S,
-            _: impl Fn(&S, &Segment) -> Result<(), Error>,
-            _: impl Fn(S) -> Result<T, Error>,
-        ) -> Result<Vec<(Text, T)>, Error> {
-            Ok(Vec::new())
-        }
-    }
-
     #[test]
     fn a_shared_corpus_limits_the_number_of_cells() {
         let words = question(&(0..1000).map(|number| format!("w{number},")).collect::<String>());
-        let ask = |texts| words.ask(&Listed(vec![Text::default(); texts]), &Options::default());
+        let empty = |texts| Memory { singles: vec![Default::default(); texts], ..Memory::default() };
+        let ask = |texts| words.ask(&empty(texts), &Options::default());
         assert!(ask(limits::FREQUENCY_CELLS_MAX / 1000).is_ok());
         assert_eq!(ask(limits::FREQUENCY_CELLS_MAX / 1000 + 1).unwrap_err().kind, ErrorKind::TooLarge);
     }

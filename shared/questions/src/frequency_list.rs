@@ -1,8 +1,8 @@
 //! Reads frequency lists as wordraft, AntConc, Sketch Engine, R and `uniq -c` write them.
 
-use crate::budget::{Budget, Pace, Unlimited, build_once, cache_key};
 use crate::list_table::{self, ListTable, Row, column, column_label, column_named};
 use crate::{Error, ErrorKind};
+use corpus::{Budget, Pace, Unlimited, build_once, cache_key};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,11 +1,10 @@
 //! Keywords (keyness): the words that are unusually frequent in one corpus compared with another. Both word lists are
 //! streamed side by side, and only the best words are kept.
 
-use crate::budget::{Budget, Paced, Unlimited};
-use crate::corpus::in_memory;
 use crate::forms::{Groups, Rules};
 use crate::report::{Block, counted, row};
-use crate::{Analysis, Answered, Count, ErrorKind, Options, frequency_list};
+use crate::{Analysis, Answered, Error, ErrorKind, Options, frequency_list};
+use corpus::{Budget, Count, Join, Paced, Unlimited, in_memory};
 use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Keyword, Keywords};
 use search::collation::compare_words;
 use serde::{Deserialize, Serialize};
@@ -52,27 +51,27 @@ pub enum Reference<C> {
 
 impl Compare {
     /// The options of [`Analysis`] that it takes.
-    pub const ANALYSIS: &[&str] = &["forms", "lemmas"];
+    pub const ANALYSIS: &[&str] = &["forms", "lemmas", "length"];
 
     /// Like [`Compare::ask`], with word forms or a frequency list. Both need the word lists in memory.
-    pub fn ask_with<C: Count>(
+    pub fn ask_with<C: Join>(
         &self,
         target: (String, C),
         reference: (String, Reference<C>),
         analysis: &Analysis,
         options: &Options,
-    ) -> Result<Answered<Compared>, C::Error> {
+    ) -> Result<Answered<Compared>, Error> {
         self.ask_within(&Unlimited, target, reference, analysis, options)
     }
 
-    pub(crate) fn ask_within<C: Count>(
+    pub(crate) fn ask_within<C: Join>(
         &self,
         budget: &dyn Budget,
         (name, target): (String, C),
         (other_name, reference): (String, Reference<C>),
         analysis: &Analysis,
         options: &Options,
-    ) -> Result<Answered<Compared>, C::Error> {
+    ) -> Result<Answered<Compared>, Error> {
         let mut warnings = Vec::new();
         let is_list = matches!(reference, Reference::List(_));
         let mode = target.mode();
@@ -83,6 +82,12 @@ impl Compare {
                 return Ok(Answered::plain(self.ask(sides, options)?, warnings));
             }
             Reference::Count(count) => (count.job(), in_memory(&count, budget)?),
+            Reference::List(_) if analysis.length() > 1 => {
+                let message = "a reference list has single words, and these are phrases";
+                return Err(
+                    ErrorKind::Invalid.error(message, "leave out the option length, or compare two texts")
+                );
+            }
             Reference::List(list) => {
                 let list = frequency_list::read_within(budget, mode, &list)?;
                 warnings = list.notes;
@@ -118,7 +123,7 @@ impl Compare {
     }
 
     /// Compares the target corpus with the reference corpus, each with its name. The limit applies to each side.
-    pub fn ask<C: Count>(&self, sides: [(String, C); 2], options: &Options) -> Result<Compared, C::Error> {
+    pub fn ask<C: Join>(&self, sides: [(String, C); 2], options: &Options) -> Result<Compared, Error> {
         if let Some((name, _)) = sides.iter().find(|(_, count)| count.totals().total == 0) {
             return Err(ErrorKind::Invalid
                 .error(format!("{name} has no words"), "choose another text")
@@ -165,9 +170,9 @@ impl Compare {
     }
 }
 
-fn frequency<C: Count>(count: &C, word: &[u8]) -> Result<u64, C::Error> {
+fn frequency(count: &dyn Count, word: &[u8]) -> Result<u64, Error> {
     let mut frequency = 0;
-    count.for_each_from(word, 0, |entry| {
+    count.for_each_from(word, 0, &mut |entry| {
         if entry.word == word {
             frequency = entry.count;
         }

@@ -19,19 +19,32 @@ macro_rules! same_parameters {
     };
 }
 
+/// Describes a question that has only the shared parameters to OpenAPI.
+macro_rules! no_parameters {
+    ($question:ty) => {
+        #[cfg(feature = "describe")]
+        impl utoipa::IntoParams for $question {
+            fn into_params(
+                _: impl Fn() -> Option<utoipa::openapi::path::ParameterIn>,
+            ) -> Vec<utoipa::openapi::path::Parameter> {
+                Vec::new()
+            }
+        }
+    };
+}
+
 mod analysis;
 mod answered;
 mod ask;
-mod budget;
 mod chance;
 pub mod changes;
 pub mod collocates;
 pub mod concordance;
 pub mod content_words;
-mod corpus;
+pub mod counting;
 pub mod dispersion;
 pub mod distinctive;
-pub mod fields;
+pub mod export;
 pub mod forms;
 pub mod frequencies;
 mod frequency_list;
@@ -45,39 +58,37 @@ pub mod parts;
 pub mod passage;
 mod readings;
 pub mod report;
-pub mod row_groups;
-pub mod selection;
 mod subject;
-pub mod survey;
 mod syntax;
 #[cfg(test)]
 mod testing;
+#[cfg(test)]
+mod tests;
 pub mod trend;
 pub mod variety;
 pub mod word_list;
 
 pub use analysis::{Analysed, Analysis};
 pub use answered::Answered;
-pub use ask::{Ask, Common, StopLists};
-pub use budget::{Budget, Cached, Paced};
-pub use corpus::{Content, Corpus, Count, MergedCounts, Scan, Spool, Text, in_memory, vocabulary};
+pub use ask::{Ask, Common, StopLists, mentions, nothing_mentions};
+pub use corpus::{Corpus, Error, ErrorKind, check_range, fields, selection};
+pub use counting::Counting;
 pub use frequency_list::read_frequency_list;
 pub use hidden::{EXTENDED_STOP_WORDS, Hidden};
 pub use list::{is_snowball_list, named as named_row, patterns as list_patterns, sheet_of_list};
 pub use readings::Readings;
-pub use subject::{Counting, Listing, Signature, Subject};
+pub use subject::{Listing, Signature, Subject};
 pub use syntax::Syntax;
 
 use base::ids::JobId;
+use corpus::fields::Field;
+use corpus::{Group, Open, Texts};
 use report::Block;
-use search::QueryError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use std::fmt::Display;
-use std::ops::RangeInclusive;
 use std::path::Path;
 use tables::Sheet;
-use words::{CountError, Mode};
+use words::Mode;
 
 /// Registers every question with an interface, in the order of `wordraft help`.
 pub fn register<R: Registry>(registry: R) -> R {
@@ -94,6 +105,11 @@ pub fn register<R: Registry>(registry: R) -> R {
         .add::<dispersion::Dispersion>()
         .add::<variety::Variety>()
         .add::<distinctive::Distinctive>()
+}
+
+/// Registers those, and the questions that have a route but no command of their own.
+pub fn register_routes<R: Registry>(registry: R) -> R {
+    register(registry).add::<content_words::ContentWords>().add::<export::Export>()
 }
 
 /// An interface that offers all questions, such as the command line.
@@ -119,8 +135,6 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     const QUOTES_TEXTS: bool;
     /// Whether it takes [`Options::hidden`].
     const HIDES_WORDS: bool = false;
-    /// Whether a cluster counts the texts first, unless it has a [finished count](Corpus::finished_count).
-    const NEEDS_COUNT: bool = false;
     /// Set if it takes [`Options::limit`].
     const PAGING: Option<Paging> = None;
     /// The options of [`Analysis`] that it takes.
@@ -129,16 +143,32 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     const SAMPLES: bool = false;
 
     /// Computes the answer. The caller has run [`check`](Question::check).
-    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<Self::Answer, C::Error>;
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<Self::Answer, Error>;
+
+    /// Computes the answer about files, or about anything else that can be opened as a corpus.
+    fn ask<T: Open>(&self, texts: &T, options: &Options) -> Result<Self::Answer, T::Error> {
+        texts.open(|corpus| self.answer(corpus, options))
+    }
 
     /// Computes the answer without a limit, and passes it to `take` as one page or more.
-    fn ask_for_all<C: Corpus, T>(
+    fn answer_in_pages(
         &self,
-        corpus: &C,
+        corpus: &Corpus<'_>,
         options: &Options,
-        take: impl FnOnce(Self::Answer, &mut dyn Iterator<Item = Self::Answer>) -> T,
-    ) -> Result<T, C::Error> {
-        Ok(take(self.ask(corpus, options)?, &mut std::iter::empty()))
+        take: Take<'_, Self::Answer>,
+    ) -> Result<(), Error> {
+        take(self.answer(corpus, options)?, &mut std::iter::empty());
+        Ok(())
+    }
+
+    /// Whether the answer is mostly one word list of all texts. A cluster makes that in a job, which survives crashes and uses all members.
+    fn needs_count(&self, _analysis: &Analysis) -> bool {
+        false
+    }
+
+    /// Takes the limit of a command or a package as that of each group, if the answer has groups. Returns whether it has.
+    fn limit_each_group(&mut self, _analysis: &Analysis, _limit: Option<u64>) -> bool {
+        false
     }
 
     /// Validates the parameters, before any text is read or uploaded.
@@ -159,21 +189,16 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     /// Whether these word rules alone would. Other modes can take a whole clause as one word, or merge two words, which shows in other
     /// figures where they occur.
     fn reveals_order_in(&self, mode: Mode) -> bool {
-        !matches!(mode.current(), Mode::Words | Mode::Unicode)
+        !is_plain(mode)
     }
 
     /// Like [`Question::reveals_order`], for a question whose patterns depend on more than the word rules.
     fn reveals_order_with(&self, syntax: &Syntax) -> bool {
-        self.reveals_order(syntax.mode)
+        self.reveals_order(syntax.mode())
     }
 
-    /// Whether it reads the rows of tables in their groups. Otherwise it is shown each row as a text.
-    fn takes_rows(&self) -> bool {
-        false
-    }
-
-    /// The job that a cursor refers to. The corpus must then be the texts of that job.
-    fn job(_cursor: &str) -> Result<Option<JobId>, Error> {
+    /// The [key](Corpus::key) in a cursor, if its position holds only among the same texts.
+    fn key_of(_cursor: &str) -> Result<Option<JobId>, Error> {
         Ok(None)
     }
 
@@ -200,6 +225,9 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
         Ok(answer)
     }
 }
+
+/// Takes the first page of an answer, and those that follow.
+pub type Take<'a, A> = &'a mut dyn FnMut(A, &mut dyn Iterator<Item = Result<A, Error>>);
 
 /// Explains why a pasted question has no hits, if the phrase is one.
 pub fn question_mark_hint(phrase: &str) -> Option<&'static str> {
@@ -244,6 +272,31 @@ pub struct Options {
     pub view_only: bool,
     /// The lists that [`Common::stop_words`] names, each with one word per line.
     pub stop_lists: Vec<&'static str>,
+    /// How search patterns are read, and which words count as one. By default they have wildcards, and each form counts by itself.
+    pub syntax: Option<Syntax>,
+    /// Whether each row of a table has its own figures. Otherwise a table stands for its rows.
+    pub by_text: bool,
+}
+
+impl Options {
+    /// The syntax for the word rules of these texts.
+    pub fn syntax(&self, corpus: &Corpus<'_>) -> Syntax {
+        self.syntax.clone().unwrap_or_else(|| Syntax::plain(corpus.mode()))
+    }
+
+    /// The texts of each value of a field. Without a field, each text or table is a group.
+    pub fn groups(&self, corpus: &Corpus<'_>, by: Option<&str>) -> Result<Vec<Group>, Error> {
+        Ok(match by {
+            Some(field) => Field::read(corpus, field)?.groups(),
+            None if self.by_text => corpus.texts()?.each(),
+            None => corpus.texts()?.wholes(),
+        })
+    }
+
+    /// The ids by which an answer names these texts.
+    pub fn ids(&self, texts: &Texts, indexes: &[usize]) -> Vec<String> {
+        if self.by_text { indexes.iter().map(|index| texts.id(*index)).collect() } else { texts.ids(indexes) }
+    }
 }
 
 /// Defaults and bounds of [`Options::limit`].
@@ -263,65 +316,8 @@ pub struct Paging {
     pub cursor: Option<&'static str>,
 }
 
-/// Why a question has no answer.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{message}")]
-pub struct Error {
-    /// Decides the HTTP status and the exit code.
-    pub kind: ErrorKind,
-    /// What is wrong.
-    pub message: String,
-    /// What to do about it.
-    pub hint: &'static str,
-}
-
-/// The classes of [`Error`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ErrorKind {
-    /// A parameter is invalid.
-    Invalid,
-    /// A word or text that a parameter names does not exist.
-    NotFound,
-    /// The answer needs more memory than a server allows.
-    TooLarge,
-}
-
-impl ErrorKind {
-    /// Makes an error of this kind.
-    pub fn error(self, message: impl Into<String>, hint: &'static str) -> Error {
-        Error { kind: self, message: message.into(), hint }
-    }
-}
-
-impl From<CountError> for Error {
-    fn from(error: CountError) -> Error {
-        ErrorKind::Invalid.error(error.to_string(), "search other texts, or use the mode whitespace")
-    }
-}
-
-impl From<QueryError> for Error {
-    fn from(error: QueryError) -> Error {
-        let hint = match error {
-            QueryError::NoWord => {
-                "use one or more words. '*' matches any letters, '?' one letter, and '|' either side"
-            }
-            QueryError::TooLong { .. } => "search for a shorter phrase",
-        };
-        ErrorKind::Invalid.error(error.to_string(), hint)
-    }
-}
-
-/// Checks that a numeric parameter is in its range.
-pub fn check_range<T: PartialOrd + Display>(
-    name: &str,
-    value: T,
-    range: RangeInclusive<T>,
-) -> Result<(), Error> {
-    if range.contains(&value) {
-        return Ok(());
-    }
-    let message = format!("{name} must be between {} and {}, not {value}", range.start(), range.end());
-    Err(ErrorKind::Invalid.error(message, "choose a number in this range"))
+fn is_plain(mode: Mode) -> bool {
+    matches!(mode.current(), Mode::Words | Mode::Unicode)
 }
 
 fn invalid_cursor() -> Error {

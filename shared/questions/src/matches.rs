@@ -2,18 +2,18 @@
 //!
 //! Single words are looked up in the word list of the texts. Phrases take a second search, in which each word also stands for its variants.
 
-mod phrases;
 #[cfg(test)]
 mod tests;
 mod variants;
 
-pub(crate) use phrases::PhraseCounts;
-
-use crate::budget::Pace;
-use crate::corpus::WORD_BYTES;
 use crate::forms::Form;
 use crate::report::thousands;
-use crate::{Corpus, Syntax};
+use crate::{Corpus, Error, Options, Syntax};
+use corpus::Pace;
+use corpus::WORD_BYTES;
+use corpus::in_memory;
+use corpus::patterns::Parser;
+use corpus::tasks::Phrases;
 use serde::{Deserialize, Serialize};
 use variants::{Counted, Vocabulary};
 use words::{Mode, Table, WordOptions, as_counted};
@@ -42,10 +42,10 @@ pub enum Listed {
 }
 
 impl Listed {
-    pub(crate) fn applies(self, patterns: usize, bytes: Option<u64>) -> bool {
+    fn applies(self, patterns: usize, bytes: Option<u64>) -> bool {
         let is_quick =
             patterns <= AUTOMATIC_PATTERNS_MAX && bytes.is_some_and(|bytes| bytes <= AUTOMATIC_BYTES_MAX);
-        patterns > 0 && (self == Listed::Always || self == Listed::Auto && is_quick)
+        self == Listed::Always || self == Listed::Auto && is_quick
     }
 }
 
@@ -79,7 +79,7 @@ impl Matches {
             pattern: pattern.to_owned(),
             different: matched.len() as u64,
             matched: most_frequent(matched),
-            wider_pattern: syntax.widened(pattern, &words).filter(|_| missed > 0),
+            wider_pattern: Parser::widened(pattern, &words).filter(|_| missed > 0),
             near_misses,
             missed,
             wider_mode,
@@ -141,15 +141,18 @@ fn most_frequent(mut words: Vec<Counted>) -> Vec<Form> {
 
 /// The mode with the fewest further options that finds all near misses.
 fn wider_mode(syntax: &Syntax, pattern: &str, near: &[Counted]) -> Option<Mode> {
-    if near.is_empty() || !syntax.mode.is_words() {
+    if near.is_empty() || !syntax.mode().is_words() {
         return None;
     }
     let with = |mode: Mode, option| if mode.has(option) { mode } else { mode.toggled(option) };
-    let eliding = with(syntax.mode, WordOptions::ELISION);
-    [eliding, with(syntax.mode, WordOptions::NO_ACCENTS), with(eliding, WordOptions::NO_ACCENTS)]
+    let eliding = with(syntax.mode(), WordOptions::ELISION);
+    [eliding, with(syntax.mode(), WordOptions::NO_ACCENTS), with(eliding, WordOptions::NO_ACCENTS)]
         .into_iter()
         .find(|mode| {
-            let Ok(query) = (Syntax { mode: *mode, groups: None, ..syntax.clone() }).query(pattern) else {
+            let Ok(query) =
+                (Syntax { parser: Parser::new(*mode, syntax.is_regex()), groups: None, ..syntax.clone() })
+                    .query(pattern)
+            else {
                 return false;
             };
             near.iter()
@@ -157,13 +160,57 @@ fn wider_mode(syntax: &Syntax, pattern: &str, near: &[Counted]) -> Option<Mode> 
         })
 }
 
+/// Warns of what the patterns miss, and returns what they match.
+pub(crate) fn explain(
+    corpus: &Corpus<'_>,
+    patterns: &[&str],
+    options: &Options,
+    listed: Listed,
+) -> Result<Vec<Matches>, Error> {
+    let syntax = options.syntax(corpus);
+    let of_forms = syntax.groups.iter().flat_map(|groups| groups.doubts());
+    for doubt in patterns.iter().flat_map(|pattern| syntax.doubts(pattern)).chain(of_forms) {
+        corpus.warn(doubt);
+    }
+    if options.view_only && listed == Listed::Always {
+        corpus.warn("a view-only link cannot list the words that a search matched".to_owned());
+    }
+    if patterns.is_empty()
+        || options.view_only
+        || options.cursor.is_some()
+        || !listed.applies(patterns.len(), corpus.bytes())
+    {
+        return Ok(Vec::new());
+    }
+
+    // The answer is already computed, and must not fail for its explanation.
+    let Ok(vocabulary) = corpus.word_list().and_then(|list| in_memory(&*list, corpus.budget())) else {
+        corpus.warn(
+            "the matched words are not listed, because no word list could be made of these texts".to_owned(),
+        );
+        return Ok(Vec::new());
+    };
+    let searches = find(corpus, &syntax, patterns, &vocabulary)?;
+    for warning in searches.iter().filter_map(Matches::warning) {
+        corpus.warn(warning);
+    }
+
+    let neighbours: Vec<&str> = patterns.iter().copied().filter_map(Parser::neighbour).collect();
+    if !neighbours.is_empty() {
+        for warning in find(corpus, &syntax, &neighbours, &vocabulary)?.iter().filter_map(Matches::warning) {
+            corpus.warn(format!("after NEAR, {warning}"));
+        }
+    }
+    Ok(searches)
+}
+
 /// A pattern that matches too many different phrases is left out.
-pub(crate) fn find<C: Corpus>(
-    corpus: &C,
+fn find(
+    corpus: &Corpus<'_>,
     syntax: &Syntax,
     patterns: &[&str],
     words: &Table,
-) -> Result<Vec<Matches>, C::Error> {
+) -> Result<Vec<Matches>, Error> {
     let pace = Pace::new(corpus.budget());
     corpus.budget().reserve((words.totals().unique as usize).saturating_mul(WORD_BYTES))?;
     let vocabulary = Vocabulary::new(words, &pace)?;
@@ -177,12 +224,12 @@ pub(crate) fn find<C: Corpus>(
             continue;
         }
 
-        let mut wider = syntax.portable(pattern)?;
+        let mut wider = syntax.pattern(pattern)?;
         for word in query.each_word() {
             let (_, near) = vocabulary.look_up(&word, &pace)?;
             wider.variants.push(near.into_iter().map(|(variant, _)| variant).collect());
         }
-        if let Some(phrases) = PhraseCounts::of(corpus, wider)? {
+        if let Some(phrases) = corpus.run(&Phrases::new(wider))? {
             let (matched, near) = phrases.into_iter().partition(|(phrase, _)| query.matches_phrase(phrase));
             searches.push(Matches::new(syntax, pattern, matched, near));
         }

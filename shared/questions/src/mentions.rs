@@ -64,12 +64,8 @@ impl Question for Mentions {
         self.trend.reveals_order(mode)
     }
 
-    fn takes_rows(&self) -> bool {
-        self.trend.takes_rows()
-    }
-
-    fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<MentionTable, C::Error> {
-        Ok(MentionTable { table: self.trend.tabulate(corpus, Unit::Texts)? })
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<MentionTable, Error> {
+        Ok(MentionTable { table: self.trend.tabulate(corpus, options, Unit::Texts)? })
     }
 
     fn report<'a>(&self, answer: &'a MentionTable) -> Result<Vec<Block<'a>>, Error> {

@@ -6,14 +6,14 @@
 mod paragraphs;
 
 use crate::report::{Block, counted, row};
-use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Scan, Syntax, check_range};
+use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Syntax, check_range};
 use base::limits;
+use corpus::Scan;
 use parking_lot::Mutex;
-use search::{Segment, for_each_hit};
+use search::{Segment, Span, for_each_hit};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
-use std::sync::atomic::Ordering::Relaxed;
 use tables::Sheet;
 
 /// The default length of a page.
@@ -111,34 +111,30 @@ impl Question for Passage {
         check_range("bytes", self.bytes, paragraphs::LOOK_BACK as u64..=limits::PASSAGE_BYTES_MAX)
     }
 
-    fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<TextPage, C::Error> {
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<TextPage, Error> {
         let not_one = |texts: usize| {
             let message =
                 format!("a passage is from one text, but these are {}", counted(texts as u64, "text"));
             ErrorKind::Invalid
                 .error(message, "name one file, or select one stored text with the option documents")
         };
-        if let Some(texts) = corpus.texts().filter(|texts| texts.len() != 1) {
+        if let Some(texts) = corpus.known_texts().filter(|texts| texts.len() != 1) {
             return Err(not_one(texts.len()).into());
         }
         let end = self.at.saturating_add(self.bytes);
         let window = self.at.saturating_sub(paragraphs::LOOK_BACK as u64)..end.saturating_add(1);
         let scan = match &self.mark {
-            Some(mark) => Scan::new(corpus.syntax().query(mark)?, 0, 0),
-            None => Scan { start: (0, window.start), ..Scan::all_words(corpus.mode()) },
+            Some(mark) => Scan::new(options.syntax(corpus).query(mark)?, Span { left: 0, right: 0 }),
+            None => Scan { bytes: window.clone(), ..Scan::all_words(corpus.mode()) },
         };
-        // A scan that stops early returns no result, and a file may be read again in another encoding.
-        let listed = Mutex::default();
-        let add = |own: &Option<Mutex<Excerpt>>, segment: &Segment| {
-            self.add(own.as_ref().unwrap_or(&listed), &scan, &window, segment);
+        let add = |excerpt: &Mutex<Excerpt>, segment: &Segment| {
+            self.add(excerpt, &scan, &window, segment);
             Ok(())
         };
-        let mut texts = corpus.scan(&scan, |index| index.is_none().then(Mutex::default), add, Ok)?;
-        let (name, excerpt) = match (corpus.texts(), texts.len(), texts.pop()) {
-            (Some([text]), ..) => (text.name.clone(), listed),
-            (_, 1, Some((text, Some(own)))) => (text.name, own),
-            (_, texts, _) => return Err(not_one(texts).into()),
-        };
+        let excerpts = corpus.read(&scan, None, &Mutex::default, &add, &Ok)?;
+        let [(_, excerpt)] = <[_; 1]>::try_from(excerpts).map_err(|all| not_one(all.len()))?;
+
+        let name = corpus.texts()?.name(0);
         let Excerpt { page, pieces, marks } = excerpt.into_inner();
         let text = pieces.into_values().collect::<Vec<_>>().concat();
         let at = (self.at - window.start) as usize;
@@ -182,8 +178,6 @@ impl Passage {
                 hits.push((hit.position(), hit.position() + hit.texts()[1].len() as u64));
                 ControlFlow::Continue(())
             });
-        } else if start + own.len() as u64 >= window.end {
-            scan.stop.store(true, Relaxed);
         }
         let Excerpt { page, pieces, marks } = &mut *excerpt.lock();
         let [from, to] =

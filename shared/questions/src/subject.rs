@@ -1,7 +1,7 @@
 //! What can be [asked](crate::Ask): each [`Question`], a comparison, a count, and the words of a finished count.
 
-use crate::Question;
 use crate::keywords::Compare;
+use crate::{Counting, Question};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -29,13 +29,15 @@ pub(crate) enum Input {
     Selection,
     /// Texts that are named in another way, such as the sides of a comparison.
     GivenTexts,
+    /// Texts that are only read.
+    Files,
     FinishedCount,
 }
 
 impl Signature {
     /// Of a function that only reads texts.
     pub const READING: Signature = Signature {
-        input: Input::GivenTexts,
+        input: Input::Files,
         hides_words: false,
         samples: false,
         has_limit: false,
@@ -43,7 +45,13 @@ impl Signature {
     };
 
     const fn word_list(input: Input) -> Signature {
-        Signature { input, hides_words: true, samples: false, has_limit: true, analysis: Compare::ANALYSIS }
+        Signature {
+            input,
+            hides_words: true,
+            samples: false,
+            has_limit: true,
+            analysis: &["forms", "lemmas"],
+        }
     }
 }
 
@@ -58,23 +66,8 @@ impl<Q: Question> Subject for Q {
 }
 
 impl Subject for Compare {
-    const SIGNATURE: Signature = Signature::word_list(Input::GivenTexts);
-}
-
-/// Counts words or phrases. A cluster does that in a job, and then [lists](Listing) its words.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Counting {
-    /// The number of words in a phrase, or 1.
-    pub length: u8,
-    /// The minimum frequency of a row.
-    pub min: u64,
-}
-
-impl Counting {
-    /// Takes its two fields.
-    pub fn new(length: u8, min: u64) -> Counting {
-        Counting { length, min }
-    }
+    const SIGNATURE: Signature =
+        Signature { analysis: Compare::ANALYSIS, ..Signature::word_list(Input::GivenTexts) };
 }
 
 impl Subject for Counting {

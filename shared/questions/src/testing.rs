@@ -1,46 +1,70 @@
-//! A corpus in memory, for tests of questions.
+//! Texts in memory, for tests of questions.
 
-use crate::{Analysed, Analysis, Answered, Ask, Common, Corpus, Error, Options, Question, Scan, Text};
+mod memory;
+
+pub use memory::{Holding, Memory, Row};
+
+use crate::{Analysed, Analysis, Answered, Ask, Common, Corpus, Error, Options, Question};
+use corpus::storage::{Machine, Source, Stream, Visit};
+use corpus::{Fields, Open, Scan, Text};
 use proptest::test_runner::{Config, RngSeed};
-use search::{Segment, Segmenter};
-use words::{Mode, Table};
+use search::Segmenter;
+use std::sync::Arc;
+use words::Mode;
 
-/// Texts called `0`, `1` and so on. They are read in tiny pieces, so that hits cross segments.
+/// Texts called `0`, `1` and so on. What precedes a tab in each is its field `key`.
 pub struct Strings<'a>(pub Mode, pub &'a [&'a str]);
 
-impl Corpus for Strings<'_> {
+impl Strings<'_> {
+    pub fn streamed(&self) -> Streamed {
+        let text = |(index, text): (usize, &&str)| {
+            let fields =
+                Fields::from_iter(text.split_once('\t').map(|(key, _)| ("key".to_owned(), key.to_owned())));
+            (Text { name: index.to_string(), fields: Arc::new(fields), ..Text::default() }, text.to_string())
+        };
+        Streamed(self.1.iter().enumerate().map(text).collect())
+    }
+}
+
+impl Open for Strings<'_> {
     type Error = Error;
-    type Count = Table;
 
-    fn mode(&self) -> Mode {
-        self.0
+    fn open<T>(&self, ask: impl FnOnce(&Corpus<'_>) -> Result<T, Error>) -> Result<T, Error> {
+        ask(&Corpus::of_stream(&self.streamed(), self.0))
+    }
+}
+
+/// Texts that are read as files are, but in tiny pieces, so that hits cross segments.
+pub struct Streamed(pub Vec<(Text, String)>);
+
+impl Machine for Streamed {}
+
+impl Source for Streamed {
+    fn machine(&self) -> &dyn Machine {
+        self
+    }
+}
+
+impl Stream for Streamed {
+    fn bytes(&self) -> Option<u64> {
+        Some(self.0.iter().map(|(_, text)| text.len() as u64).sum())
     }
 
-    /// What precedes a tab in each text is its field `key`.
-    fn field(&self, name: &str) -> Result<Vec<Option<String>>, Error> {
-        if name != "key" {
-            return Err(crate::ErrorKind::NotFound.error("no such field", ""));
-        }
-        Ok(self.1.iter().map(|text| Some(text.split_once('\t')?.0.to_owned())).collect())
-    }
-
-    fn scan<S, T>(
+    fn read<'v>(
         &self,
         scan: &Scan,
-        begin: impl Fn(Option<usize>) -> S,
-        add: impl Fn(&S, &Segment) -> Result<(), Error>,
-        end: impl Fn(S) -> Result<T, Error>,
-    ) -> Result<Vec<(Text, T)>, Error> {
-        let read = |(index, text): (usize, &&str)| {
-            let state = begin(None);
+        begin: &(dyn Fn() -> Box<dyn Visit + 'v> + Sync),
+    ) -> Result<Vec<(Text, usize)>, Error> {
+        let read = |(text, content): &(Text, String)| {
+            let visit = begin();
             let mut segmenter = Segmenter::new(&scan.query, scan.span);
-            for piece in text.as_bytes().chunks(7) {
-                segmenter.push(piece)?.iter().try_for_each(|segment| add(&state, segment))?;
+            for piece in content.as_bytes().chunks(7) {
+                segmenter.push(piece)?.iter().try_for_each(|segment| visit.add(segment))?;
             }
-            add(&state, &segmenter.finish())?;
-            Ok((Text { name: index.to_string(), ..Text::default() }, end(state)?))
+            visit.add(&segmenter.finish())?;
+            Ok((text.clone(), visit.end()?))
         };
-        self.1.iter().enumerate().map(read).collect()
+        self.0.iter().map(read).collect()
     }
 }
 
@@ -65,7 +89,7 @@ pub fn answer<Q: Question>(
     let mut ask = Ask::new(question, common, analysis, |word| Ok(word.to_owned().leak()))?;
     ask.limit = Some(10_000);
     ask.check()?;
-    ask.answer(&Strings(ask.common.word_rules(), texts))
+    Strings(ask.common.word_rules(), texts).open(|corpus| ask.answer(corpus))
 }
 
 /// The same cases in every run.

@@ -9,17 +9,18 @@ mod tests;
 
 pub(crate) use headline::needs_field;
 
-use crate::corpus::check_field;
 use crate::fields::{Field, FieldName};
-use crate::frequencies::{Matcher, Tally, check_cells, join, single, split};
+use crate::frequencies::{check_cells, join, single, split, tally_of};
 use crate::report::{Block, row};
-use crate::{Answer, Corpus, Error, Options, Question, Syntax, is_phrase, list, parts};
+use crate::{Answer, Corpus, Error, Options, Question, Syntax, is_phrase, list};
+use corpus::tasks::{Measure, Tallied};
+use corpus::{Classes, Texts};
 use evidence::Evidence;
 use headline::{Axis, Sample};
 use measures::{Part, per_million};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use tables::Sheet;
 use words::Mode;
 
@@ -75,8 +76,11 @@ pub struct TrendPoint {
     pub step: usize,
     /// An index into `groups`, or 0 if there are none.
     pub group: usize,
-    /// The ids of its texts. That of a part is `TEXT#START-END`, in bytes.
+    /// The ids of its texts. A table stands for its rows, and the id of a part is `TEXT#START-END`, in bytes.
     pub documents: Vec<String>,
+    /// The number of its texts, with each row as one.
+    #[serde(default)]
+    pub texts: u64,
     /// The number of words. It is 0 for a period without texts.
     pub total: u64,
 }
@@ -99,18 +103,23 @@ impl Question for Trend {
     type Answer = TrendTable;
     const NAME: &str = "trend";
     const OPERATION: &str = "show_trend";
-    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "parts", "headings"];
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "parts", "headings", "by_text"];
     const QUOTES_TEXTS: bool = false;
 
     fn patterns(&self, syntax: &Syntax) -> Vec<&str> {
-        split(&self.words, syntax.regex)
+        split(&self.words, syntax.is_regex())
             .into_iter()
             .map(|row| list::named(row).map_or(row, |it| it.1))
             .collect()
     }
 
     fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
-        Matcher::new(&Syntax { names: true, ..syntax.clone() }, &split(&self.words, syntax.regex)).map(drop)
+        tally_of(
+            &Syntax { names: true, ..syntax.clone() },
+            &split(&self.words, syntax.is_regex()),
+            Measure::Always,
+        )
+        .map(drop)
     }
 
     fn reveals_order(&self, mode: Mode) -> bool {
@@ -119,17 +128,13 @@ impl Question for Trend {
             .any(|row| is_phrase(mode, list::named(row).map_or(row, |it| it.1)))
     }
 
-    fn takes_rows(&self) -> bool {
-        self.by.is_some()
-    }
-
-    fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<TrendTable, C::Error> {
-        self.tabulate(corpus, Unit::Words)
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<TrendTable, Error> {
+        self.tabulate(corpus, options, Unit::Words)
     }
 
     fn report<'a>(&self, table: &'a TrendTable) -> Result<Vec<Block<'a>>, Error> {
         let mut report = table.report(table.long_form(false));
-        let texts: usize = table.points.iter().map(|point| point.documents.len()).sum();
+        let texts = table.points.iter().map(|point| point.texts as usize).sum();
         if table.by.is_some() && are_short(texts, table.points.iter().map(|point| point.total).sum()) {
             report.push(Block::Note(
                 "these texts are short; `mentions` shows the share of them that have a word".to_owned(),
@@ -154,29 +159,34 @@ pub(crate) enum Unit {
 
 impl Unit {
     /// What each text adds to a total. A review of nothing but emoji is still a review.
-    fn sizes<'a>(self, all: &'a Tally<'_>) -> Cow<'a, [u64]> {
-        match self {
-            Unit::Words => Cow::Borrowed(&all.words),
-            Unit::Texts => vec![1; all.words.len()].into(),
-        }
-    }
-
-    /// The hits of a term in each of this many classes.
-    fn hits(self, all: &Tally<'_>, term: usize, classes: &[u32], number: usize) -> Vec<u64> {
-        let counted = |(text, hits): &(usize, u64)| (*text, if self == Unit::Texts { 1 } else { *hits });
-        sums(all.hits[term].iter().map(counted), classes, number)
+    fn sizes<'a>(self, corpus: &Corpus<'_>, tallied: &'a Tallied) -> Result<Cow<'a, [u64]>, Error> {
+        Ok(match self {
+            Unit::Words => tallied.sizes(corpus)?.into(),
+            Unit::Texts => vec![1; corpus.texts()?.len()].into(),
+        })
     }
 }
 
-/// Adds up figures of texts by the texts' classes. Those are scattered, so the order of the texts is the fastest.
-fn sums(figures: impl Iterator<Item = (usize, u64)>, classes: &[u32], number: usize) -> Vec<u64> {
-    let mut sums = vec![0; number];
-    for (text, figure) in figures {
-        if let Some(sum) = sums.get_mut(classes[text] as usize) {
-            *sum += figure;
-        }
+/// What the search has found.
+pub(crate) struct Searched<'a> {
+    corpus: &'a Corpus<'a>,
+    texts: &'a Texts,
+    tallied: &'a Tallied,
+    unit: Unit,
+    /// What each text adds to a total.
+    sizes: Cow<'a, [u64]>,
+}
+
+impl Searched<'_> {
+    /// The hits of a term in each class.
+    fn hits(&self, term: usize, classes: &Classes) -> Vec<u64> {
+        let counted = |(text, hits): &(usize, u64)| (*text, if self.unit == Unit::Texts { 1 } else { *hits });
+        classes.sums(self.tallied.hits[term].iter().map(counted))
     }
-    sums
+
+    fn totals(&self, classes: &Classes) -> Vec<u64> {
+        classes.sums(self.sizes.iter().copied().enumerate())
+    }
 }
 
 /// A step or a group, with the indexes of its texts.
@@ -191,24 +201,26 @@ struct Layout {
 }
 
 impl Layout {
-    fn new(all: &Tally<'_>, sizes: &[u64], fields: &[Option<Field>; 2]) -> Layout {
+    fn new(all: &Searched<'_>, options: &Options, fields: &[Option<Field>; 2]) -> Result<Layout, Error> {
         let is_placed = |at: usize| fields.iter().flatten().all(|field| field.places(at));
-        let kept: Vec<bool> = sizes.iter().enumerate().map(|(at, size)| *size > 0 && is_placed(at)).collect();
+        let kept: Vec<bool> =
+            all.sizes.iter().enumerate().map(|(at, size)| *size > 0 && is_placed(at)).collect();
         let is_kept = |at: &usize| kept[*at];
-        let named = |field: &Field| -> Vec<Named> {
-            let groups = field.indexes().into_iter().filter_map(|(name, mut texts)| {
+        let named = |groups: Vec<corpus::Group>, keeps_empty: bool| -> Vec<Named> {
+            let groups = groups.into_iter().filter_map(|(name, mut texts)| {
                 texts.retain(is_kept);
                 Some((name?, texts))
             });
-            groups.filter(|(_, texts): &Named| field.has_periods() || !texts.is_empty()).collect()
+            groups.filter(|(_, texts): &Named| keeps_empty || !texts.is_empty()).collect()
         };
-        let each_text =
-            || (0..all.items.len()).filter(is_kept).map(|at| (all.items.name(at), vec![at])).collect();
-        let steps = fields[0].as_ref().map_or_else(each_text, named);
-        let mut groups = fields[1].as_ref().map(named).unwrap_or_default();
-        groups.retain(|(_, texts)| !texts.is_empty());
+        let steps = match &fields[0] {
+            Some(field) => named(field.groups(), field.has_periods()),
+            None => named(options.groups(all.corpus, None)?, false),
+        };
+        let groups = fields[1].as_ref().map(|field| named(field.groups(), false)).unwrap_or_default();
 
-        let group_of = (!groups.is_empty()).then(|| all.items.classes(groups.iter().map(|(_, texts)| texts)));
+        let group_of =
+            (!groups.is_empty()).then(|| all.texts.classes(groups.iter().map(|(_, texts)| texts)).of_texts);
         let mut cells = BTreeMap::<_, Vec<usize>>::new();
         for (step, (_, texts)) in steps.iter().enumerate() {
             let Some(group_of) = group_of.as_ref().filter(|_| !texts.is_empty()) else {
@@ -219,32 +231,30 @@ impl Layout {
                 cells.entry((step, group_of[*at] as usize)).or_default().push(*at);
             }
         }
-        Layout { steps, groups, cells }
+        Ok(Layout { steps, groups, cells })
     }
 }
 
 /// What each term shows in these steps or groups.
-fn findings<C: Corpus>(
-    corpus: &C,
-    all: &Tally<'_>,
-    (unit, sizes): (Unit, &[u64]),
+fn findings(
+    all: &Searched<'_>,
     axis: &Axis<'_>,
     compared: &[Named],
-) -> Result<Vec<headline::Finding>, C::Error> {
+) -> Result<Vec<headline::Finding>, Error> {
     let compared: Vec<&Named> = compared.iter().filter(|(_, texts)| !texts.is_empty()).collect();
-    let classes = all.items.classes(compared.iter().map(|(_, texts)| texts));
-    let totals = sums(sizes.iter().copied().enumerate(), &classes, compared.len());
+    let classes = all.texts.classes(compared.iter().map(|(_, texts)| texts));
+    let totals = all.totals(&classes);
 
     let tested = compared.iter().filter(|(name, _)| !axis.is_front_matter(name));
     let tested: Vec<&[usize]> = tested.map(|(_, texts)| texts.as_slice()).collect();
-    let mut evidence = Evidence::new(all, &tested, axis.is_ordered, unit);
+    let mut evidence = Evidence::new(all, &tested, axis.is_ordered);
 
     let mut findings = Vec::new();
-    for term in 0..all.hits.len() {
-        let figures = totals.iter().zip(unit.hits(all, term, &classes, compared.len()));
+    for term in 0..all.tallied.hits.len() {
+        let figures = totals.iter().zip(all.hits(term, &classes));
         let sums = figures.map(|(words, hits)| Part { words: *words, hits });
         let samples = compared.iter().zip(sums).map(|((name, _), sum)| Sample { name, sum }).collect();
-        findings.push(axis.find(samples, |shown| evidence.test(corpus, term, shown))?);
+        findings.push(axis.find(samples, |shown| evidence.test(term, shown))?);
     }
     Ok(findings)
 }
@@ -254,38 +264,40 @@ impl Trend {
         [self.by.as_deref(), self.group.as_deref()]
     }
 
-    pub(crate) fn tabulate<C: Corpus>(&self, corpus: &C, unit: Unit) -> Result<TrendTable, C::Error> {
+    pub(crate) fn tabulate(
+        &self,
+        corpus: &Corpus<'_>,
+        options: &Options,
+        unit: Unit,
+    ) -> Result<TrendTable, Error> {
         for field in self.fields() {
-            check_field(corpus, field)?;
+            corpus.check_field(field)?;
         }
-        let syntax = Syntax { names: true, ..corpus.syntax() };
-        let matcher = Matcher::new(&syntax, &split(&self.words, syntax.regex))?;
-        let all = matcher.tally(corpus, unit == Unit::Words)?;
+        let syntax = Syntax { names: true, ..options.syntax(corpus) };
+        let measure = if unit == Unit::Words { Measure::Always } else { Measure::OnRequest };
+        let tallied = &corpus.run(&tally_of(&syntax, &split(&self.words, syntax.is_regex()), measure)?)?;
+        let all =
+            Searched { corpus, texts: corpus.texts()?, tallied, unit, sizes: unit.sizes(corpus, tallied)? };
 
         let [by, group] = self.fields().map(|name| name.map(|name| Field::read(corpus, name)).transpose());
-        self.table(corpus, &all, &[by?, group?], unit)
+        self.table(&all, options, &[by?, group?])
     }
 
-    fn table<C: Corpus>(
+    fn table(
         &self,
-        corpus: &C,
-        all: &Tally<'_>,
+        all: &Searched<'_>,
+        options: &Options,
         fields: &[Option<Field>; 2],
-        unit: Unit,
-    ) -> Result<TrendTable, C::Error> {
-        let sizes = unit.sizes(all);
-        let Layout { steps, groups, cells } = Layout::new(all, &sizes, fields);
-        if corpus.rows().is_some() {
-            check_cells(corpus, cells.len() * all.hits.len())?;
-        }
+    ) -> Result<TrendTable, Error> {
+        let Searched { corpus, texts, .. } = all;
+        let Layout { steps, groups, cells } = Layout::new(all, options, fields)?;
+        check_cells(corpus, cells.len() * all.tallied.hits.len())?;
 
         let kept: usize = cells.values().map(Vec::len).sum();
-        let wholes: Option<BTreeSet<_>> =
-            all.items.texts.iter().map(|text| Some(parts::locate(&text.id)?.0)).collect();
-        let wholes = wholes.filter(|_| all.items.rows.is_none());
+        let whole_of = |index: usize| texts.part(index).map(|part| part.whole);
         let ordered = match &fields[0] {
             Some(field) => steps.iter().all(|(name, _)| field.is_ordered(name)),
-            None => wholes.as_ref().is_some_and(|texts| texts.len() == 1),
+            None => texts.are_parts() && whole_of(0) == whole_of(texts.len() - 1),
         };
 
         // With groups, the headline compares those.
@@ -293,33 +305,34 @@ impl Trend {
         let axis = Axis {
             field: self.fields()[compared].map(|name| FieldName::parse(name, &|_| false).name),
             has_dates: fields[compared].as_ref().is_some_and(Field::has_dates),
-            is_partial: sizes.iter().filter(|size| **size > 0).count() > kept,
-            has_parts: wholes.is_some(),
+            is_partial: all.sizes.iter().filter(|size| **size > 0).count() > kept,
+            has_parts: texts.are_parts(),
             is_ordered: ordered && groups.len() < 2,
         };
-        let found = findings(corpus, all, (unit, &sizes), &axis, [&steps, &groups][compared])?;
+        let found = findings(all, &axis, [&steps, &groups][compared])?;
 
-        let cell_of = all.items.classes(cells.values());
+        let cell_of = texts.classes(cells.values());
         let mut rows = Vec::new();
         let mut findings = Vec::new();
         for (term, (given, finding)) in
-            split(&self.words, corpus.syntax().regex).into_iter().zip(found).enumerate()
+            split(&self.words, options.syntax(corpus).is_regex()).into_iter().zip(found).enumerate()
         {
             let (word, pattern) = list::named(given).unwrap_or((given, given));
             findings.push((word, finding));
             rows.push(TrendRow {
                 word: word.into(),
                 pattern: pattern.into(),
-                hits: unit.hits(all, term, &cell_of, cells.len()),
+                hits: all.hits(term, &cell_of),
                 headline: headline::sentence(&findings[term..]),
             });
         }
 
-        let totals = sums(sizes.iter().copied().enumerate(), &cell_of, cells.len());
-        let points = cells.into_iter().zip(totals).map(|(((step, group), texts), total)| TrendPoint {
+        let totals = all.totals(&cell_of);
+        let points = cells.into_iter().zip(totals).map(|(((step, group), indexes), total)| TrendPoint {
             step,
             group,
-            documents: all.items.ids(&texts),
+            documents: options.ids(texts, &indexes),
+            texts: indexes.len() as u64,
             total,
         });
         let [steps, groups] = [steps, groups].map(|named| named.into_iter().map(|(name, _)| name).collect());
@@ -330,7 +343,7 @@ impl Trend {
             ordered,
             steps,
             groups,
-            left_out: (all.items.len() - kept) as u64,
+            left_out: (texts.len() - kept) as u64,
             points: points.collect(),
             rows,
             headline: headline::sentence(&findings),

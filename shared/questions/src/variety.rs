@@ -1,9 +1,9 @@
 //! Vocabulary richness. The windowed ratios need the words in text order, so each text is read even if it has been counted.
 
-use crate::corpus::check_memory;
 use crate::report::{Block, counted, row};
-use crate::{Answer, Corpus, Count as _, Error, MergedCounts, Options, Question, Scan, check_range};
+use crate::{Answer, Corpus, Error, Options, Question, check_range};
 use base::limits;
+use corpus::{MergedCounts, ROW_BYTES, Scan};
 use measures::{Spectrum, Window};
 use search::Reader;
 use serde::{Deserialize, Serialize};
@@ -100,7 +100,7 @@ impl Question for Variety {
     type Answer = VarietyList;
     const NAME: &str = "variety";
     const OPERATION: &str = "show_variety";
-    const ANALYSIS: &[&str] = &["parts", "headings"];
+    const ANALYSIS: &[&str] = &["parts", "headings", "by_text"];
     const QUOTES_TEXTS: bool = false;
 
     fn check(&self, _: Mode) -> Result<(), Error> {
@@ -111,59 +111,12 @@ impl Question for Variety {
         !USUAL_WINDOWS.map(u64::from).contains(&self.window)
     }
 
-    fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<VarietyList, C::Error> {
-        let mode = corpus.mode();
-        let count = corpus.finished_count()?;
-        let window = Window::new(self.window).expect("the window was checked");
-        let merged = count.is_none().then(|| MergedCounts::new(mode));
-        // A count of several texts does not say which words occur once in each.
-        let counts_each = count.is_none() || corpus.texts().is_none_or(|texts| texts.len() > 1);
-        let texts = corpus.scan(
-            &Scan::all_words(mode),
-            |_| {
-                let reader = Reader::new(mode, measures::Variety::new(window));
-                if counts_each { reader.counting() } else { reader }
-            },
-            |reader, segment| check_memory(corpus, reader.add(segment)?),
-            |reader| {
-                let (variety, words) = reader.finish();
-                let spectrum = words.as_ref().map(Spectrum::of);
-                if let (Some(merged), Some(words)) = (&merged, words) {
-                    check_memory(corpus, merged.add(words))?;
-                }
-                Ok((spectrum, variety.standardised_ttr(), variety.moving_ttr(), variety.explain()))
-            },
-        )?;
-        let mut all = merged.map(|merged| Spectrum::of(&merged.take())).unwrap_or_default();
-        if let Some(count) = count {
-            count.for_each_from(b"", 0, |entry| {
-                all.add(entry.count);
-                ControlFlow::Continue(())
-            })?;
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<VarietyList, Error> {
+        if options.by_text {
+            self.measure(corpus)
+        } else {
+            corpus.with_whole_tables(|wholes| self.measure(wholes))
         }
-        let texts = texts.into_iter().map(|(text, (spectrum, standardised_ttr, moving_ttr, formulas))| {
-            let spectrum = spectrum.as_ref().unwrap_or(&all);
-            VarietyView {
-                document: text.id,
-                name: text.name,
-                total: spectrum.total(),
-                different: spectrum.different(),
-                once: spectrum.once(),
-                ttr: spectrum.ttr(),
-                standardised_ttr,
-                moving_ttr,
-                formulas: [spectrum.explain(), formulas].concat(),
-            }
-        });
-        let together =
-            TogetherView { total: all.total(), different: all.different(), once: all.once(), ttr: all.ttr() };
-        let slope = all.zipf_slope();
-        let zipf = ZipfView {
-            slope,
-            points: all.zipf_points(),
-            formula: slope.map(|slope| all.explain_zipf(slope)),
-        };
-        Ok(VarietyList { mode, window: self.window, texts: texts.collect(), together, zipf })
     }
 
     fn report<'a>(&self, list: &'a VarietyList) -> Result<Vec<Block<'a>>, Error> {
@@ -186,6 +139,68 @@ impl Question for Variety {
             Block::Note(format!("or the moving TTR, which look at {window} at a time. A - means that the text is shorter")),
         ]);
         Ok(report)
+    }
+}
+
+impl Variety {
+    fn measure(&self, corpus: &Corpus<'_>) -> Result<VarietyList, Error> {
+        let mode = corpus.mode();
+        let count = corpus.finished_count()?;
+        let window = Window::new(self.window).expect("the window was checked");
+        let merged = count.is_none().then(|| MergedCounts::new(mode));
+        // A count of several texts does not say which words occur once in each.
+        let counts_each = count.is_none() || corpus.known_texts().is_none_or(|texts| texts.len() > 1);
+        corpus.check_memory(corpus.known_texts().map_or(0, |texts| texts.len()) * ROW_BYTES)?;
+
+        let results = corpus.read(
+            &Scan::all_words(mode),
+            None,
+            &|| {
+                let reader = Reader::new(mode, measures::Variety::new(window));
+                if counts_each { reader.counting() } else { reader }
+            },
+            &|reader, segment| corpus.check_memory(reader.add(segment)?),
+            &|reader| {
+                let (variety, words) = reader.finish();
+                let spectrum = words.as_ref().map(Spectrum::of);
+                if let (Some(merged), Some(words)) = (&merged, words) {
+                    corpus.check_memory(merged.add(words))?;
+                }
+                Ok((spectrum, variety.standardised_ttr(), variety.moving_ttr(), variety.explain()))
+            },
+        )?;
+        let mut all = merged.map(|merged| Spectrum::of(&merged.take())).unwrap_or_default();
+        if let Some(count) = count {
+            count.for_each_from(b"", 0, &mut |entry| {
+                all.add(entry.count);
+                ControlFlow::Continue(())
+            })?;
+        }
+
+        let known = corpus.texts()?;
+        let texts = results.into_iter().map(|(index, (spectrum, standardised_ttr, moving_ttr, formulas))| {
+            let spectrum = spectrum.as_ref().unwrap_or(&all);
+            VarietyView {
+                document: known.id(index),
+                name: known.name(index),
+                total: spectrum.total(),
+                different: spectrum.different(),
+                once: spectrum.once(),
+                ttr: spectrum.ttr(),
+                standardised_ttr,
+                moving_ttr,
+                formulas: [spectrum.explain(), formulas].concat(),
+            }
+        });
+        let together =
+            TogetherView { total: all.total(), different: all.different(), once: all.once(), ttr: all.ttr() };
+        let slope = all.zipf_slope();
+        let zipf = ZipfView {
+            slope,
+            points: all.zipf_points(),
+            formula: slope.map(|slope| all.explain_zipf(slope)),
+        };
+        Ok(VarietyList { mode, window: self.window, texts: texts.collect(), together, zipf })
     }
 }
 

@@ -5,27 +5,31 @@
 
 mod all;
 mod collated;
+mod grouped;
 mod selection;
-mod spread;
 
 pub use collated::is_collated;
 pub use selection::{Rank, Selected, Selection, Selector};
 
-use crate::corpus::{count_each, reserve_rows, vocabulary};
-use crate::forms::Groups;
 use crate::report::{Block, counted, row};
-use crate::{Answer, Corpus, Count, Error, Options, Paced, Paging, Question, invalid_cursor};
+use crate::{Analysis, Answer, Corpus, Error, ErrorKind, Options, Paging, Question, Take, invalid_cursor};
 use base::ids::JobId;
 use base::limits;
-use measures::{Part, per_million};
-use parking_lot::Mutex;
+use corpus::tasks::{Spread, Spreads, Task as _};
+use corpus::{Count, Paced, ROW_BYTES};
+use grouped::Grouped;
+use measures::per_million;
 use serde::{Deserialize, Serialize};
-use spread::{Kept, Spread};
 use tables::Sheet;
-use words::{Mode, ReportWord, WordMap, prefix_as_counted};
+use words::{Mode, ReportWord, prefix_as_counted};
+
+/// What a group is called if its texts lack the field.
+const WITHOUT: &str = "(without)";
 
 /// List words with their frequency, range and dispersion
-#[derive(Clone, Debug, Serialize, Deserialize)]
+///
+/// With 'by' or 'by_text', each group has its own list. Exported, that is a document-term matrix with the columns group, word and count.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
 #[cfg_attr(feature = "describe", into_params(parameter_in = Query))]
 pub struct WordList {
@@ -45,6 +49,18 @@ pub struct WordList {
     )]
     #[serde(default)]
     pub order: Order,
+    /// Make a list for each value of this field of the texts
+    #[cfg_attr(
+        feature = "describe",
+        arg(long, value_name = "FIELD", conflicts_with = "by_text"),
+        param(example = "author")
+    )]
+    #[serde(default)]
+    pub by: Option<String>,
+    /// With `by` or `by_text`: the number of words in each list. By default all
+    #[cfg_attr(feature = "describe", arg(skip), param(minimum = 1))]
+    #[serde(default)]
+    pub top: Option<u64>,
 }
 
 /// By frequency, highest first, alphabetically, or by bytes.
@@ -71,6 +87,9 @@ pub struct FrequencyList {
     pub total: u64,
     /// The number of texts that have words.
     pub texts: u64,
+    /// Whether each group of texts has its own list. The totals are then those of the groups that end on this page.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub grouped: bool,
     /// The words of this page.
     pub words: Vec<FrequencyView>,
     /// Leads to the next page of the same count, whatever `documents` and `mode` are then.
@@ -83,6 +102,9 @@ pub struct FrequencyList {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
 pub struct FrequencyView {
+    /// The name of the text or the value of the field, if the list is grouped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
     /// The word, as it is counted.
     pub word: String,
     /// Its bytes, if they are not UTF-8.
@@ -90,10 +112,11 @@ pub struct FrequencyView {
     pub hex: Option<String>,
     /// Its frequency.
     pub count: u64,
-    /// Its frequency per million words.
+    /// Its frequency per million words, in its group if it has one.
     pub per_million: f64,
-    /// The number of texts that contain it.
-    pub texts: u64,
+    /// The number of texts that contain it. A grouped list does not have this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub texts: Option<u64>,
     /// Gries' DP: 0 is even, near 1 is all in one short text. `null` for a single text.
     pub dp: Option<f64>,
 }
@@ -103,8 +126,7 @@ impl Question for WordList {
     const NAME: &str = "words";
     const OPERATION: &str = "list_words";
     const QUOTES_TEXTS: bool = false;
-    const NEEDS_COUNT: bool = true;
-    const ANALYSIS: &[&str] = &["forms", "lemmas"];
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "length", "by_text"];
     const HIDES_WORDS: bool = true;
     const PAGING: Option<Paging> = Some(Paging {
         rows: "words",
@@ -115,130 +137,156 @@ impl Question for WordList {
         cursor: Some("^[a-z2-7]{16}-[0-9]+-[0-9]+$"),
     });
 
-    /// The server decides which counts a view-only link may read.
-    fn reveals_order_in(&self, _: Mode) -> bool {
-        false
+    fn check(&self, _: Mode) -> Result<(), Error> {
+        self.top.map_or(Ok(()), |top| crate::check_range("top", top, 1..=u64::MAX))
     }
 
-    fn job(cursor: &str) -> Result<Option<JobId>, Error> {
+    /// The server decides which other counts a view-only link may read.
+    fn reveals_order_in(&self, mode: Mode) -> bool {
+        mode.needs_spaces()
+    }
+
+    fn needs_count(&self, analysis: &Analysis) -> bool {
+        self.by.is_none() && !analysis.by_text
+    }
+
+    fn limit_each_group(&mut self, analysis: &Analysis, limit: Option<u64>) -> bool {
+        let is_grouped = !self.needs_count(analysis);
+        if is_grouped {
+            self.top = limit.or(self.top);
+        }
+        is_grouped
+    }
+
+    fn key_of(cursor: &str) -> Result<Option<JobId>, Error> {
         Ok(Some(parse_cursor(cursor)?.0))
     }
 
-    fn takes_rows(&self) -> bool {
-        true
-    }
+    fn answer(&self, corpus: &Corpus<'_>, options: &Options) -> Result<FrequencyList, Error> {
+        if let Some(grouped) = self.grouped(corpus, options)? {
+            return grouped.page();
+        }
 
-    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<FrequencyList, C::Error> {
-        if let Some(groups) = &corpus.syntax().groups {
-            return self.of_groups(corpus, groups, options);
-        }
-        if let Some(rows) = corpus.rows() {
-            let table = vocabulary(corpus)?;
-            reserve_rows(corpus.budget(), options.limit, &table)?;
-            let mut page = self.select(&Paced::new(&table, corpus.budget()), rows.key, options)?;
-            page.spread.add_all(corpus, table.mode(), None)?;
-            return Ok(page.finish());
-        }
-        let Some(count) = corpus.finished_count()? else {
-            let (table, kept) = Kept::count(corpus)?;
-            let mut page = self.select(&Paced::new(&table, corpus.budget()), corpus.key(), options)?;
-            match kept {
-                Some(kept) => kept.add_to(&mut page.spread)?,
-                None => page.spread.add_only_text(page.total),
+        let list = corpus.word_list()?;
+        let forms = options.syntax(corpus).groups;
+        let count: &dyn Count = forms.as_ref().map_or(&*list, |forms| forms.table());
+        let limit = options.limit.min(count.totals().unique as usize + 1);
+        corpus.budget().reserve(limit.saturating_mul(ROW_BYTES))?;
+
+        let after = options
+            .cursor
+            .as_deref()
+            .map(parse_cursor)
+            .transpose()?
+            .map(|(_, rank)| rank.parse())
+            .transpose()?;
+        let selection = self.selection(count.mode(), options, after);
+        let (words, last) = selection.page(&Paced::new(count, corpus.budget()), limit)?;
+
+        let total = count.totals().total;
+        let mut spread = Spread::new(total);
+        for (word, rank) in &words {
+            match &forms {
+                Some(forms) => spread.add(forms.members(word).map(|(form, _)| &form[..]), rank.count),
+                None => spread.add([&word[..]], rank.count),
             }
-            return Ok(page.finish());
-        };
-
-        reserve_rows(corpus.budget(), options.limit, &count)?;
-        let mut page = self.select(&Paced::new(&count, corpus.budget()), count.job(), options)?;
-        if let Some([] | [_]) = corpus.texts() {
-            page.spread.add_only_text(1);
-        } else if !page.spread.look_up(corpus, count.mode(), None)? {
-            let spread = Mutex::new(&mut page.spread);
-            count_each(corpus, count.mode(), |counts, words| {
-                // Many tiny texts must not each cost a lookup for every word of a long page.
-                if words > page.words.len() as u64 {
-                    let hits: Vec<u64> = page.words.iter().map(|word| counts.count(word)).collect();
-                    spread.lock().add_hits(words, &hits);
-                } else {
-                    let counts = counts.unsorted();
-                    spread.lock().add_text(words, &counts);
-                }
-                Ok(())
-            })?;
         }
-        Ok(page.finish())
+        let spreads = spread_over(corpus, &spread, total)?;
+
+        let outline = FrequencyList::new(count.mode(), total, spreads.texts);
+        let words = words.iter().zip(&spreads.words);
+        let words =
+            words.map(|((word, rank), it)| outline.view(word, rank.count, it.parts(), it.dp())).collect();
+        let cursor = last.and_then(|last| Some(format!("{}-{last}", corpus.key()?)));
+        Ok(FrequencyList { words, cursor, ..outline })
     }
 
-    fn ask_for_all<C: Corpus, T>(
+    fn answer_in_pages(
         &self,
-        corpus: &C,
+        corpus: &Corpus<'_>,
         options: &Options,
-        take: impl FnOnce(FrequencyList, &mut dyn Iterator<Item = FrequencyList>) -> T,
-    ) -> Result<T, C::Error> {
-        let selection = self.selection(corpus.mode(), options, None);
-        let (table, kept) =
-            if corpus.rows().is_some() { (vocabulary(corpus)?, None) } else { Kept::count(corpus)? };
+        take: Take<'_, FrequencyList>,
+    ) -> Result<(), Error> {
+        if let Some(grouped) = self.grouped(corpus, options)? {
+            return grouped.all_pages(take);
+        }
 
-        let mut spread = Spread::default();
-        if kept.is_some() || corpus.rows().is_some() {
-            let words = table.totals().total;
-            all::for_each_shown(&table, &selection, &mut |word, hits| {
-                spread.push(word, Part { words, hits })
-            });
+        let list = corpus.word_list()?;
+        let Some(table) = list.table() else {
+            take(self.answer(corpus, options)?, &mut std::iter::empty());
+            return Ok(());
+        };
+        let selection = self.selection(corpus.mode(), options, None);
+
+        let total = table.totals().total;
+        let mut spread = Spread::new(total);
+        if corpus.texts()?.len() > 1 {
+            all::for_each_shown(table, &selection, &mut |word, count| spread.add([word], count));
         }
-        match kept {
-            Some(kept) => kept.add_to(&mut spread)?,
-            None if corpus.rows().is_some() => spread.add_all(corpus, table.mode(), None)?,
-            None => spread.add_only_text(table.totals().total),
-        }
-        Ok(all::AllWords::of(&table, spread, &selection).pages(take))
+        let spreads = spread_over(corpus, &spread, total)?;
+        drop(spread);
+
+        all::AllWords::of(table, spreads, &selection).pages(|first, more| take(first, &mut more.map(Ok)));
+        Ok(())
     }
 
     fn report<'a>(&self, list: &'a FrequencyList) -> Result<Vec<Block<'a>>, Error> {
         if list.total == 0 {
             return Ok(vec![Block::no_words()]);
         }
-        let words = counted(list.total, "word");
+        let empty = "no word matches --prefix, --min and the stop words";
+        if list.grouped {
+            let note = "--limit N shows more words of each group, and --csv all of them";
+            return Ok(vec![
+                Block::table(list.sheet(), &[0; 3], empty),
+                Block::Gap,
+                Block::Note(note.into()),
+            ]);
+        }
+
+        let words = counted(
+            list.total,
+            if list.words.iter().any(|it| it.word.trim().contains(' ')) { "phrase" } else { "word" },
+        );
         let texts = counted(list.texts, "text");
         let legend = "texts: number of texts with the word   DP: dispersion, from 0 (even) to 1 (all in one short text)";
-        let table = Block::table(
-            list.sheet(),
-            &[0, 0, 1, 0, 3],
-            "no word matches --prefix, --min and the stop words",
-        );
+        let table = Block::table(list.sheet(), &[0, 0, 1, 0, 3], empty);
         Ok(vec![table, Block::Gap, Block::Note(format!("of {words} in {texts}   {legend}"))])
     }
 }
 
-fn parse_cursor(cursor: &str) -> Result<(JobId, Rank), Error> {
-    let (job, rank) = cursor.split_once('-').ok_or_else(invalid_cursor)?;
-    Ok((job.parse().map_err(|_| invalid_cursor())?, rank.parse()?))
+/// Splits a cursor into the job or key of its texts, and the position in their list.
+pub fn parse_cursor(cursor: &str) -> Result<(JobId, &str), Error> {
+    let (key, position) = cursor.split_once('-').ok_or_else(invalid_cursor)?;
+    Ok((key.parse().map_err(|_| invalid_cursor())?, position))
+}
+
+/// Looks the words up in each text. The list of a single text says all about it, and outlives it.
+fn spread_over(corpus: &Corpus<'_>, spread: &Spread, total: u64) -> Result<Spreads, Error> {
+    if corpus.texts()?.len() > 1 {
+        return corpus.run(spread);
+    }
+    let mut spreads = Spreads { texts: u64::from(total > 0), ..spread.begin() };
+    spreads.words.iter_mut().for_each(|word| word.add(word.all()));
+    Ok(spreads)
 }
 
 impl WordList {
-    fn of_groups<C: Corpus>(
+    fn grouped<'a>(
         &self,
-        corpus: &C,
-        groups: &Groups,
-        options: &Options,
-    ) -> Result<FrequencyList, C::Error> {
-        let table = Paced::new(groups.table(), corpus.budget());
-        let job = corpus.finished_count()?.and_then(|count| count.job());
-        let job = job.or(corpus.rows().and_then(|rows| rows.key));
-        let limit = options.limit.min(table.totals().unique as usize + 1);
-        reserve_rows(corpus.budget(), limit, &table)?;
-        let mut page = self.select(&table, job, &Options { limit, ..options.clone() })?;
-        if let (Some([] | [_]), None) = (corpus.texts(), corpus.rows()) {
-            page.spread.add_only_text(page.total);
-            return Ok(page.finish());
+        corpus: &'a Corpus<'a>,
+        options: &'a Options,
+    ) -> Result<Option<Grouped<'a>>, Error> {
+        let invalid = |message, hint| Err(ErrorKind::Invalid.error(message, hint));
+        match (&self.by, options.by_text) {
+            (Some(_), true) => invalid("by and by_text exclude each other", "leave out one of them"),
+            (None, false) if self.top.is_some() => invalid("top needs by or by_text", "use limit instead"),
+            (None, false) => Ok(None),
+            (by, _) => {
+                let selection = self.selection(corpus.mode(), options, None);
+                Grouped::new(corpus, options, by.as_deref(), selection, self.top).map(Some)
+            }
         }
-        let mut rows = WordMap::default();
-        for (name, row) in page.words.iter().zip(1..) {
-            groups.members(name).for_each(|(form, _)| rows.add(form, row));
-        }
-        page.spread.add_all(corpus, table.mode(), Some(&rows))?;
-        Ok(page.finish())
     }
 
     fn selection(&self, mode: Mode, options: &Options, after: Option<Rank>) -> Selection {
@@ -246,52 +294,18 @@ impl WordList {
         let hidden = options.hidden.clone();
         Selection { prefix, min: self.min, order: self.order, after, only: None, hidden }
     }
-
-    fn select<C: Count>(&self, count: &C, job: Option<JobId>, options: &Options) -> Result<Page, C::Error> {
-        let mode = count.mode();
-        let total = count.totals().total;
-        let after = options.cursor.as_deref().map(parse_cursor).transpose()?.map(|(_, rank)| rank);
-        let selection = self.selection(mode, options, after);
-        let (words, last) = if self.order.is_collated(count.totals().unique) {
-            selection.collated(count, options.limit)?
-        } else {
-            selection.uncollated(count, options.limit)?
-        };
-
-        let cursor = job.zip(last).map(|(job, last)| format!("{job}-{last}"));
-        let mut spread = Spread::default();
-        words.iter().for_each(|(word, rank)| spread.push(word, Part { words: total, hits: rank.count }));
-        Ok(Page { mode, total, cursor, words: words.into_iter().map(|(word, _)| word).collect(), spread })
-    }
-}
-
-/// A page whose words are being looked up in each text.
-struct Page {
-    mode: Mode,
-    total: u64,
-    cursor: Option<String>,
-    words: Vec<Vec<u8>>,
-    spread: Spread,
-}
-
-impl Page {
-    fn finish(self) -> FrequencyList {
-        let list = FrequencyList::new(self.mode, self.total, self.spread.texts);
-        let words = self.words.iter().zip(&self.spread.words);
-        let words = words.map(|(word, it)| list.view(word, it.all().hits, it.parts(), it.dp())).collect();
-        FrequencyList { words, cursor: self.cursor, ..list }
-    }
 }
 
 impl FrequencyList {
     fn view(&self, word: &[u8], count: u64, texts: u64, dp: f64) -> FrequencyView {
         let ReportWord { word, hex, count, .. } = ReportWord::new(word, count);
         FrequencyView {
+            group: None,
             word,
             hex,
             count,
             per_million: per_million(count, self.total),
-            texts,
+            texts: Some(texts),
             dp: (self.texts > 1).then_some(dp),
         }
     }
@@ -304,12 +318,17 @@ impl FrequencyList {
                 "DP = half the sum, over {texts} texts, of |the text's share of the word − its share of all words|"
             ),
         ];
-        FrequencyList { mode, total, texts, words: Vec::new(), cursor: None, formulas }
+        FrequencyList { mode, total, texts, grouped: false, words: Vec::new(), cursor: None, formulas }
     }
 }
 
 impl Answer for FrequencyList {
     fn sheet(&self) -> Sheet<'_> {
+        if self.grouped {
+            let rows = self.words.iter().map(|it| row![it.group.as_deref(), &*it.word, it.count]);
+            return Sheet { name: "words", head: vec!["group", "word", "count"], rows: rows.collect() };
+        }
+
         let rows = self.words.iter().map(|it| row![&*it.word, it.count, it.per_million, it.texts, it.dp]);
         Sheet {
             name: "words",
@@ -323,6 +342,10 @@ impl Answer for FrequencyList {
     }
 
     fn append(&mut self, page: FrequencyList) {
+        if self.grouped {
+            self.total += page.total;
+            self.texts += page.texts;
+        }
         self.words.extend(page.words);
         self.cursor = page.cursor;
     }

@@ -2,13 +2,12 @@
 //! than on the number of hits.
 
 use crate::collation::push_word_key;
-use crate::hits::{Hit, for_each_hit};
+use crate::hits::{Hit, for_each_hit_of_any};
 use crate::query::Query;
 use crate::segment::{Segment, Span};
 use base::limits;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::str::FromStr;
 
 /// The order of concordance lines.
@@ -102,20 +101,20 @@ impl Concordance {
     /// Searches one segment of the text with index `text`.
     pub fn of(query: &Query, text: usize, segment: &Segment, request: &ConcordanceRequest) -> Concordance {
         let mut found = Concordance::default();
-        found.search_texts(query, segment, request, &|at| (text, at));
+        found.search_texts(std::slice::from_ref(query), segment, request, &|at| (text, at));
         found
     }
 
     /// Searches a segment that has several texts. `locate` turns an offset in the segment into the index of a text, and an offset in that text.
     pub fn search_texts(
         &mut self,
-        query: &Query,
+        queries: &[Query],
         segment: &Segment,
         request: &ConcordanceRequest,
         locate: &dyn Fn(u64) -> (usize, u64),
     ) {
         let span = Span { left: request.width, right: request.width };
-        for_each_hit(query, segment, span, |hit| {
+        for_each_hit_of_any(queries, segment, span, |hit| {
             self.hits += 1;
             let is_full = self.len() >= request.limit;
             let last = self.lines.last_key_value().filter(|_| is_full).map(|(last, _)| last);
@@ -126,7 +125,6 @@ impl Concordance {
                 self.lines.insert(key, ConcordanceLine::of(&hit));
                 self.cut(request.limit);
             }
-            ControlFlow::Continue(())
         });
     }
 

@@ -51,7 +51,7 @@ mod tokens;
 pub use collocates::Collocates;
 pub use concordance::{Concordance, ConcordanceLine, ConcordanceRequest, ParseSortError, Sort, SortKey};
 pub use counter::{Counter, Pool, Sizes};
-pub use hits::{Hit, for_each_hit};
+pub use hits::{Hit, for_each_hit, for_each_hit_of_any};
 pub use pattern::WordTest;
 pub use positions::HitPositions;
 pub use query::{Query, QueryError};

@@ -3,11 +3,12 @@
 //! A text's index may be unknown while it is searched. Each text therefore keeps enough candidates for a whole sample, in a random
 //! order. The hits are drawn afterwards, and each text supplies as many as fell to it.
 
-use crate::{Concordance, ConcordanceLine, ConcordanceRequest, Query, Segment, SortKey, Span, for_each_hit};
+use crate::{
+    Concordance, ConcordanceLine, ConcordanceRequest, Query, Segment, SortKey, Span, for_each_hit_of_any,
+};
 use base::ids::Hash;
 use base::rng::Rng;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 
 /// The size and the seed of a sample.
 #[derive(Clone, Copy, Debug)]
@@ -35,13 +36,13 @@ impl Sampling {
     /// Searches one segment of a text. Returns by how many lines its candidates have grown.
     pub fn search(
         self,
-        query: &Query,
+        queries: &[Query],
         segment: &Segment,
         request: &ConcordanceRequest,
         text: &mut Candidates,
     ) -> usize {
         let before = text.lines.len();
-        for_each_hit(query, segment, Span { left: request.width, right: request.width }, |hit| {
+        for_each_hit_of_any(queries, segment, Span { left: request.width, right: request.width }, |hit| {
             text.hits += 1;
             let rank = Hash::of([self.seed, hit.position()].map(u64::to_le_bytes).as_flattened());
             if text.lines.len() < self.size
@@ -53,7 +54,6 @@ impl Sampling {
             if text.lines.len() > self.size {
                 text.lines.pop_last();
             }
-            ControlFlow::Continue(())
         });
         text.lines.len() - before
     }

@@ -42,6 +42,11 @@ impl Segment {
         &self.text[self.own.clone()]
     }
 
+    /// Returns the overlap after [`own`](Segment::own).
+    pub fn following(&self) -> &[u8] {
+        &self.text[self.own.end..]
+    }
+
     /// Returns the offset of [`own`](Segment::own) in the whole text.
     pub fn start(&self) -> u64 {
         self.position(self.own.start)

@@ -2,14 +2,13 @@
 
 use crate::chosen::{Chosen, Stored};
 use crate::views::{Extent, described};
-use crate::{Catalogue, ServiceResult, request_error};
+use crate::{Catalogue, Selected, ServiceResult, request_error};
 use api::{DocumentList, DocumentView, FieldSummary, TableShare, TableSummary, ValueCount};
 use base::ids::DocumentId;
-use base::limits;
+use corpus::storage::{Item, RowList, Slot};
 use node::api::ErrorCode;
 use questions::fields::{Scale, is_same_field, value_of};
 use questions::report::thousands;
-use questions::row_groups::{Item, RowList, Slot};
 use rows::Column;
 use rows::labels::Label;
 use std::cmp::Reverse;
@@ -25,20 +24,9 @@ const FREQUENT_VALUES: usize = 500;
 /// The rows of one page.
 const PAGE_ROWS_MAX: usize = 1000;
 
-/// What a summary is about.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Summarising<'a> {
-    pub which: &'a str,
-    /// The name of a field, `*` for all, or empty for none.
-    pub field: &'a str,
-    /// Whether its `documents` are all that a job has to name.
-    pub countable: bool,
-}
-
 /// Which rows a page has.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Browsing<'a> {
-    pub which: &'a str,
     /// Unless it is empty, only the rows of tables that have this in their name, or as the value of a field. The id of a row finds
     /// that row and its earlier versions.
     pub search: &'a str,
@@ -52,11 +40,13 @@ pub struct Browsing<'a> {
 }
 
 impl Catalogue {
-    pub fn summarise(
-        &self,
-        Summarising { which, field, countable }: Summarising<'_>,
-    ) -> ServiceResult<TableSummary> {
-        let chosen = self.choose(which, Stored::Once)?;
+    /// The texts of a summary or a page. Unlike those of a question, they may lack tables that cannot be read.
+    pub fn browsed(&self, which: &str, mode: Mode) -> ServiceResult<Selected> {
+        Ok(self.selected(self.choose(which, Stored::Once)?, mode))
+    }
+
+    /// `field` is the name of a field, `*` for all, or empty for none.
+    pub fn summarise(&self, mut chosen: Selected, field: &str) -> TableSummary {
         let list = &self.tables.rows;
 
         let mut names = BTreeMap::new();
@@ -69,22 +59,14 @@ impl Catalogue {
             .collect();
         let tables = self.shares(&chosen.rows);
 
-        let mut documents: Vec<DocumentId> = chosen.texts.iter().map(|text| text.id).collect();
-        if countable {
-            documents.extend(self.countable_rows(&chosen)?);
-        }
-        let fingerprint = self.selected(chosen, Mode::default()).label();
-        Ok(TableSummary { tables, fields, documents, fingerprint })
+        let documents = chosen.documents.iter().map(|text| text.id).collect();
+        TableSummary { tables, fields, documents, fingerprint: chosen.label() }
     }
 
     /// The fingerprint of what a selection has of these texts and tables.
     pub fn fingerprint_within(&self, which: &str, texts: &[DocumentId]) -> ServiceResult<String> {
         let mut chosen = self.choose(which, Stored::Once)?;
-        chosen.texts.retain(|text| texts.contains(&text.id));
-        for (slot, is_chosen) in (0..).zip(&mut chosen.rows) {
-            let table = &self.tables.stored[self.tables.rows.table_of(slot)];
-            *is_chosen = *is_chosen && texts.contains(&table.text.id);
-        }
+        chosen.keep_only(texts, &self.tables);
         Ok(self.selected(chosen, Mode::default()).label())
     }
 
@@ -120,28 +102,10 @@ impl Catalogue {
         shares
     }
 
-    /// The ids of the whole tables, and of the other rows.
-    fn countable_rows(&self, chosen: &Chosen) -> ServiceResult<Vec<DocumentId>> {
-        let mut rest = Chosen { rows: chosen.rows.clone(), ..Chosen::default() };
-        let whole = if self.hides_rows() {
-            rest.take_tables(&self.tables)
-        } else {
-            rest.take_whole_tables(&self.tables, Stored::Once)
-        };
-        if chosen.texts.len() + whole.len() + rest.len() > limits::JOB_DOCUMENTS_MAX {
-            let message = format!(
-                "a count names at most {} texts or rows",
-                thousands(limits::JOB_DOCUMENTS_MAX as u64)
-            );
-            return Err(request_error(ErrorCode::TooLarge, message, "select fewer rows, or whole tables"));
-        }
-
-        let whole = whole.into_iter().map(|table| self.tables.stored[table].text.id);
-        Ok(whole.chain(rest.slots().map(|slot| self.tables.rows.id(slot))).collect())
-    }
-
     /// A page of the selected texts, in which no table stands for its rows.
-    pub fn browse(&self, page: Browsing<'_>) -> ServiceResult<DocumentList> {
+    pub fn browse(&self, texts: Selected, page: Browsing<'_>) -> ServiceResult<DocumentList> {
+        let Selected { documents, rows, unreadable, warnings, .. } = texts;
+        let mut chosen = Chosen { texts: documents, rows, unreadable, warnings, ..Chosen::default() };
         if page.limit > PAGE_ROWS_MAX {
             let message = format!("a page has at most {} rows", thousands(PAGE_ROWS_MAX as u64));
             return Err(request_error(ErrorCode::BadRequest, message, "use a lower limit"));
@@ -149,10 +113,9 @@ impl Catalogue {
 
         if self.hides_rows() {
             let extent = Extent { tables: true, offset: Some(page.offset), limit: Some(page.limit) };
-            return self.list(page.which, Stored::Once, extent);
+            return self.list_chosen(chosen, Stored::Once, extent);
         }
 
-        let mut chosen = self.choose(page.which, Stored::Once)?;
         if !page.search.is_empty() {
             chosen.texts.clear();
             match page.search.parse().ok().and_then(|id| self.tables.rows.find(id)) {
@@ -160,10 +123,7 @@ impl Catalogue {
                 None => keep_found(&self.tables.rows, &page.search.to_lowercase(), &mut chosen.rows),
             }
         }
-        let mut items: Vec<Item> = match self.tables.in_order(&chosen.rows, &chosen.texts) {
-            Some(rows) => rows.items().collect(),
-            None => (0..chosen.texts.len()).map(Item::Text).collect(),
-        };
+        let mut items: Vec<Item> = self.tables.in_order(&chosen.rows, &chosen.texts).items().collect();
         if !page.sort.is_empty() {
             self.sort(&mut items, &chosen, page);
         }

@@ -1,24 +1,21 @@
-//! All texts of a room, and those that a question is about.
+//! All texts of a room.
 
-use crate::chosen::{AllFields, Checkpoint, Chosen, Stored, choose_within, refusal};
+use crate::chosen::{AllFields, Chosen, Stored, choose_within, refusal};
 use crate::seen::Seen;
-use crate::sides::is_count_of;
 use crate::tables::Tables;
-use crate::{ServiceResult, request_error, result_of};
-use base::ids::{DocumentId, Hash, JobId};
+use crate::{ServiceResult, request_error};
+use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
+use corpus::Unlimited;
+use corpus::storage::Slot;
 use node::api::ErrorCode;
-use node::authorship;
 use node::identities::Identities;
-use node::state_machine::{BlockRef, Document, Job, JobKind, Origin};
+use node::state_machine::{BlockRef, Document, Origin};
 use questions::Readings;
-use questions::row_groups::Slot;
-use search::collation::name_key;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use texts::{Kind, MARKS_TRANSCRIPTS_SINCE};
-use words::Mode;
 
 /// All texts of a room, sorted by id, with their fields and identities.
 #[derive(Debug, Default)]
@@ -78,35 +75,7 @@ impl Catalogue {
     }
 
     pub fn choose(&self, which: &str, stored: Stored) -> ServiceResult<Chosen> {
-        choose_within(self, which, stored, &|| Ok(()))
-    }
-
-    /// The texts of a question. `job` is the one that `which` names, if any: it stands for its texts, whose ids might not fit into a URL.
-    pub fn select(
-        &self,
-        which: &str,
-        job: Option<&Job>,
-        mode: Mode,
-        checkpoint: Checkpoint<'_>,
-    ) -> ServiceResult<Selected> {
-        let of_job =
-            job.map(|job| job.documents.iter().map(ToString::to_string).collect::<Vec<_>>().join(","));
-        let which = of_job.as_deref().unwrap_or(which);
-        Ok(self.selected(choose_within(self, which, Stored::Once, checkpoint)?, mode))
-    }
-
-    pub fn selected(&self, Chosen { texts, rows, unreadable, warnings, .. }: Chosen, mode: Mode) -> Selected {
-        Selected {
-            documents: texts,
-            fields: self.fields.clone(),
-            identities: self.identities.clone(),
-            tables: self.tables.clone(),
-            rows,
-            unreadable,
-            warnings,
-            listed_max: if self.hides_rows() { 0 } else { limits::DOCUMENTS_MAX },
-            ..Selected::of(Vec::new(), mode)
-        }
+        choose_within(self, which, stored, &Unlimited)
     }
 
     /// Finds a list of lemmas or frequencies by its id or name.
@@ -126,107 +95,6 @@ impl Catalogue {
             ));
         }
         Ok(list)
-    }
-}
-
-/// The texts and word rules of a question.
-#[derive(Clone)]
-pub struct Selected {
-    pub mode: Mode,
-    /// Without the rows of tables.
-    pub documents: Vec<Document>,
-    pub tables: Arc<Tables>,
-    /// As in [`Chosen`].
-    pub rows: Vec<bool>,
-    pub unreadable: Vec<Document>,
-    /// In an answer about more texts than this, tables stand for their rows.
-    pub listed_max: usize,
-    /// The fields and the identities are those of all texts in the room.
-    pub fields: Arc<AllFields>,
-    pub identities: Arc<Identities>,
-    /// Their count, if the question needs one.
-    pub job: Option<Arc<Job>>,
-    /// What was left out.
-    pub warnings: Vec<String>,
-}
-
-impl Selected {
-    /// These texts, without their fields.
-    pub fn of(documents: Vec<Document>, mode: Mode) -> Selected {
-        Selected {
-            mode,
-            documents,
-            tables: Arc::default(),
-            rows: Vec::new(),
-            unreadable: Vec::new(),
-            listed_max: limits::DOCUMENTS_MAX,
-            fields: Arc::default(),
-            identities: Arc::default(),
-            job: None,
-            warnings: Vec::new(),
-        }
-    }
-
-    /// A question about rows needs no job, and uses none.
-    pub fn has_rows(&self) -> bool {
-        self.rows.contains(&true)
-    }
-
-    /// The groups that have selected rows.
-    pub fn groups(&self) -> impl Iterator<Item = usize> {
-        let list = &self.tables.rows;
-        (0..list.groups())
-            .filter(|group| self.rows.get(list.slots_of(*group)).is_some_and(|rows| rows.contains(&true)))
-    }
-
-    /// Fails if a table that may be meant cannot be read.
-    pub fn check_tables(&self) -> ServiceResult<()> {
-        let Some(table) = self.unreadable.first() else { return Ok(()) };
-        let message = format!("parts of the table {} are on no connected member", table.name);
-        Err(request_error(
-            ErrorCode::NotFound,
-            message,
-            "start the members that have them, or select other texts by name",
-        ))
-    }
-
-    /// What a cursor of their word list names in place of a job.
-    pub fn key(&self) -> JobId {
-        let mut parts = format!("{:?}", self.mode).into_bytes();
-        for text in &self.documents {
-            // The text that stands for several keeps its id when they change.
-            parts.extend(text.id.as_bytes());
-            parts.extend(text.blocks.iter().flat_map(|block| *block.hash.as_bytes()));
-        }
-        parts.extend(self.tables.rows.digest(&|slot| self.rows[slot]).as_bytes());
-        let hash = Hash::of(&parts);
-        JobId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
-    }
-
-    /// The newest finished count of exactly these texts.
-    pub fn newest_count<'a>(&self, jobs: &'a [Job]) -> Option<&'a Job> {
-        if self.has_rows() {
-            return None;
-        }
-        let counts = jobs.iter().filter(|job| is_count_of(job, &self.documents, (self.mode, JobKind::Words)));
-        counts.filter(|job| result_of(job).is_ok()).max_by_key(|job| (job.submitted_at, job.id))
-    }
-
-    /// Replaces names by [`authorship::labels`], and sorts the texts by those. Returns the fingerprint that they had before.
-    pub fn label(&mut self) -> String {
-        let mut fingerprint = node::fingerprint(&mut self.documents.iter(), &self.fields);
-        if self.has_rows() {
-            let both = format!("{fingerprint} {}", self.tables.rows.fingerprint(&self.rows));
-            fingerprint = Hash::of(both.as_bytes()).to_string()[..fingerprint.len()].to_owned();
-        }
-        let labels = authorship::labels(self.documents.iter(), &self.fields, &self.identities);
-        if !labels.is_empty() {
-            for text in &mut self.documents {
-                labels.get(&text.id).inspect(|label| text.name.clone_from(label));
-            }
-            self.documents.sort_by_cached_key(|text| name_key(&text.name));
-        }
-        fingerprint
     }
 }
 

@@ -1,18 +1,16 @@
-//! Selects stored texts by id, by name, or by conditions on their fields.
+//! Applies a room's rules to what a [selection](corpus::selection::select) names: which versions, copies and temporary texts count.
 
-use crate::names::{Names, some_of};
 use crate::tables::Tables;
-use crate::{Catalogue, CorpusError, ServiceResult, request_error};
-use api::TABLE_CONDITION;
+use crate::{Catalogue, ServiceResult, refused, request_error};
 use base::ids::DocumentId;
-use base::paths::last_part;
+use corpus::selection::{
+    self, Inventory as _, Member, Names, Purpose, Selection, UsedFields, nothing_selected, some_of,
+};
+use corpus::storage::{Slot, Standing};
+use corpus::{Budget, Error, Unlimited};
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{Document, TextFields};
-use questions::fields::normalised;
 use questions::report::counted;
-use questions::row_groups::{Slot, Standing};
-use questions::selection::{Condition, RoomFields, Selection, UsedFields, nothing_selected};
-use rows::labels::Label;
 use search::collation::name_key;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,17 +26,6 @@ pub enum Stored {
     /// All, also copies that have another name or lack what was asked for.
     WithCopies,
 }
-
-/// What a selection is for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Purpose {
-    Reading,
-    /// A change cannot be undone, so its selection must leave no doubt.
-    Change,
-}
-
-/// A selection can test thousands of conditions on each text, so a question passes its checkpoints meanwhile.
-pub type Checkpoint<'a> = &'a dyn Fn() -> ServiceResult<()>;
 
 #[derive(Default)]
 pub struct Chosen {
@@ -90,19 +77,15 @@ impl Chosen {
     /// Unselects the tables for which their own ids can stand, and returns their numbers.
     pub fn take_whole_tables(&mut self, tables: &Tables, stored: Stored) -> Vec<usize> {
         let mut whole = Vec::new();
-        for (number, source) in tables.rows.tables().iter().enumerate() {
+        for number in 0..tables.stored.len() {
             let slots = tables.rows.slots_of_table(number);
             let chosen = &mut self.rows[slots.clone()];
-            let is_whole = if stored == Stored::Once {
-                // A job counts the rows that the table itself has not retired.
-                let counts = source.table.rows().map(|row| source.table.retirement(row).is_none());
-                counts.eq(chosen.iter().copied()) && !tables.stored[number].has_revived_rows
-            } else {
-                tables.rows.standings()[slots]
-                    .iter()
-                    .map(|standing| *standing != Standing::Gone)
-                    .eq(chosen.iter().copied())
+            let is_meant = |standing: &Standing| match standing {
+                Standing::Current => true,
+                Standing::EarlierVersion => stored != Stored::Once,
+                Standing::Gone => false,
             };
+            let is_whole = tables.rows.standings()[slots].iter().map(is_meant).eq(chosen.iter().copied());
             if is_whole && chosen.contains(&true) {
                 chosen.fill(false);
                 whole.push(number);
@@ -116,7 +99,7 @@ pub fn choose_within(
     catalogue: &Catalogue,
     which: &str,
     stored: Stored,
-    checkpoint: Checkpoint<'_>,
+    budget: &dyn Budget,
 ) -> ServiceResult<Chosen> {
     let Catalogue { texts: all, tables, .. } = catalogue;
     let which = which.trim();
@@ -134,7 +117,7 @@ pub fn choose_within(
             keep_permanent(&mut texts, &mut choice.rows, tables);
         }
     } else {
-        choice = Choice::of(catalogue, which, (stored, Purpose::Reading), checkpoint)?;
+        choice = Choice::of(catalogue, which, (stored, Purpose::Reading), budget)?;
         texts.retain(|text| choice.texts.contains(&text.id));
     }
 
@@ -187,10 +170,13 @@ impl Catalogue {
         let mut all = Choice { rows: vec![false; self.tables.rows.len()], ..Choice::default() };
         for which in selections {
             // A script can pass thousands of ids, and an id needs no search.
-            if which.trim().parse().is_ok_and(|id| stored == Stored::AsChosen && all.add(self, id)) {
+            if stored == Stored::AsChosen
+                && let Some(member) = which.trim().parse().ok().and_then(|id| self.find(id))
+            {
+                all.add(self, member);
                 continue;
             }
-            let mut own = Choice::of(self, which.trim(), (stored, Purpose::Change), &|| Ok(()))?;
+            let mut own = Choice::of(self, which.trim(), (stored, Purpose::Change), &Unlimited)?;
             all.texts.append(&mut own.texts);
             all.rows.iter_mut().zip(own.rows).for_each(|(all, own)| *all |= own);
             all.tables.append(&mut own.tables);
@@ -211,7 +197,7 @@ impl Catalogue {
     }
 
     /// Fails if the texts, rows or tables that have this name come from several sources. Copies and earlier versions are no such sources.
-    fn check_one_source(&self, name: &str, named: &[&Document]) -> ServiceResult<()> {
+    fn check_one_source(&self, name: &str, named: &[Member]) -> ServiceResult<()> {
         if named.len() < 2 {
             return Ok(());
         }
@@ -220,11 +206,11 @@ impl Catalogue {
         let mut rows = vec![false; list.len()];
         let mut texts = Vec::new();
         let mut ids = Vec::new();
-        for &text in named {
-            match list.find(text.id) {
-                Some(slot) => rows[slot as usize] = true,
-                None if self.text(text.id).is_some() => texts.push(text),
-                None => ids.push(text.id),
+        for member in named {
+            match *member {
+                Member::Row(slot) => rows[slot as usize] = true,
+                Member::Text(text) => texts.push(&self.texts[text]),
+                Member::Table(table) => ids.push(self.table_at(table).id),
             }
         }
         keep_each_once(&mut texts, &mut rows, self, &BTreeSet::new());
@@ -340,179 +326,95 @@ struct Choice {
     used_fields: UsedFields,
 }
 
-/// The rows that a selection may name, as texts.
-fn named_rows(tables: &Tables, which: &str) -> Vec<Document> {
-    if tables.rows.is_empty() {
-        return Vec::new();
-    }
-    let ends: Vec<String> =
-        Selection::from(which).possible_names().iter().map(|name| normalised(last_part(name))).collect();
-    let ends: Vec<&str> = ends.iter().map(String::as_str).collect();
-    tables.rows.with_ends(&ends).into_iter().map(|slot| tables.document(slot)).collect()
-}
-
 impl Choice {
     fn of(
         catalogue: &Catalogue,
         which: &str,
         (stored, purpose): (Stored, Purpose),
-        checkpoint: Checkpoint<'_>,
+        budget: &dyn Budget,
     ) -> ServiceResult<Choice> {
-        let Catalogue { texts: all, tables, .. } = catalogue;
-        let rows = if catalogue.hides_rows() { Vec::new() } else { named_rows(tables, which) };
-        let names = Names::of(all.iter().chain(&rows));
-        let table_names = Names::of(tables.stored.iter().map(|table| &table.text).chain(&tables.unreadable));
-        let is_text = |name: &str| {
-            names.is_known(name) || table_names.is_known(name) || name.parse::<DocumentId>().is_ok()
+        let mut choice = Choice { rows: vec![false; catalogue.tables.rows.len()], ..Choice::default() };
+        let mut take = |alternative: selection::Choice<'_>| {
+            choice.take(catalogue, alternative, (stored, purpose)).map_err(Error::of_storage)
         };
+        let remarks = selection::select(catalogue, &Selection::from(which), purpose, budget, &mut take)
+            .map_err(refused)?;
+        choice.warnings = remarks.warnings;
+        choice.used_fields = remarks.used_fields;
 
-        let mut choice = Choice { rows: vec![false; tables.rows.len()], ..Choice::default() };
-        for term in Selection::from(which).terms(&is_text) {
-            checkpoint()?;
-            let id = term.name.parse().ok().filter(|id| choice.add(catalogue, *id));
-            choice.by_id.extend(id);
-
-            let mut named = names.exactly(&term.name);
-            if id.is_none() && named.is_empty() && !term.is_all() {
-                named = names.by_end(&term.name)?;
-                // A table's name comes last, so that it never widens what a name has selected before there were tables.
-                if named.is_empty() {
-                    named = table_names.exactly(&term.name);
-                }
-                if named.is_empty() {
-                    named = table_names.by_end(&term.name)?;
-                }
-            }
-            if purpose == Purpose::Change {
-                catalogue.check_one_source(&term.name, &named)?;
-            }
-            named.iter().for_each(|text| _ = choice.add(catalogue, text.id));
-            if id.is_some() || !named.is_empty() {
-                continue;
-            }
-
-            let mut rows = all_rows(tables);
-            if term.is_all() {
-                choice.tables.extend(tables.stored.iter().map(|table| table.text.id));
-                named = all.iter().collect();
-                if stored == Stored::Once {
-                    drop_temporary(&mut named, &mut rows, tables);
-                }
-            } else {
-                let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
-
-                // The change would report success, and miss the rows that cannot be tested.
-                if purpose == Purpose::Change {
-                    tables.unreadable.iter().try_for_each(|table| tables.check_readable(table.id))?;
-                }
-                named = matching(catalogue, (conditions, purpose), &mut rows, &mut choice, checkpoint)?;
-                if stored == Stored::Once {
-                    keep_permanent(&mut named, &mut rows, tables);
-                }
-            }
-            choice.texts.extend(named.iter().map(|text| text.id));
-            choice.rows.iter_mut().zip(rows).for_each(|(all, own)| *all |= own);
-
-            // A list by a condition must not have a whole table whose cells are unknown.
-            if term.name == "*" || stored == Stored::Once {
-                choice.unreadable.extend(tables.unreadable.iter().map(|table| table.id));
-            }
-        }
-
-        let mut seen = BTreeSet::new();
-        choice.warnings.retain(|warning| seen.insert(warning.clone()));
         if choice.texts.is_empty() && choice.unreadable.is_empty() && !choice.rows.contains(&true) {
             return Err(refusal(ErrorCode::NotFound, nothing_selected(which, &choice.warnings)));
         }
         if stored == Stored::WithCopies {
             choice.texts.extend(catalogue.identities.copies_of(&choice.texts).into_keys());
-            tables.rows.add_copies(&mut choice.rows);
+            catalogue.tables.rows.add_copies(&mut choice.rows);
         }
         Ok(choice)
     }
 
-    /// Adds a text, a row or a table. Returns false if there is none with this id.
-    fn add(&mut self, catalogue: &Catalogue, id: DocumentId) -> bool {
+    /// Adds one alternative of the selection.
+    fn take(
+        &mut self,
+        catalogue: &Catalogue,
+        alternative: selection::Choice<'_>,
+        (stored, purpose): (Stored, Purpose),
+    ) -> ServiceResult<()> {
         let tables = &catalogue.tables;
-        if catalogue.text(id).is_some() {
-            self.texts.insert(id);
-        } else if let Some(slot) = catalogue.row(id) {
-            self.rows[slot as usize] = true;
-        } else if let Some(table) = tables.position(id) {
-            self.tables.insert(id);
-            for slot in tables.rows.slots_of_table(table) {
-                self.rows[slot] = tables.rows.standings()[slot] != Standing::Gone;
+        match alternative {
+            selection::Choice::Id(member) => {
+                self.by_id.insert(catalogue.document_of(member).id);
+                self.add(catalogue, member);
             }
-        } else if tables.unreadable.iter().any(|table| table.id == id) {
-            self.unreadable.insert(id);
-        } else {
-            return false;
+            selection::Choice::Name(name, members) => {
+                if purpose == Purpose::Change {
+                    catalogue.check_one_source(name, &members)?;
+                }
+                members.into_iter().for_each(|member| self.add(catalogue, member));
+            }
+            selection::Choice::All => {
+                let mut texts = catalogue.texts.iter().collect();
+                let mut rows = all_rows(tables);
+                if stored == Stored::Once {
+                    drop_temporary(&mut texts, &mut rows, tables);
+                }
+                self.extend(&texts, &rows);
+                self.tables.extend(tables.stored.iter().map(|table| table.text.id));
+                self.unreadable.extend(tables.unreadable.iter().map(|table| table.id));
+            }
+            selection::Choice::Met { texts, mut rows } => {
+                let mut texts = texts.into_iter().map(|text| &catalogue.texts[text]).collect();
+                // A list by a condition must not have a whole table whose cells are unknown.
+                if stored == Stored::Once {
+                    keep_permanent(&mut texts, &mut rows, tables);
+                    self.unreadable.extend(tables.unreadable.iter().map(|table| table.id));
+                }
+                self.extend(&texts, &rows);
+            }
         }
-        true
+        Ok(())
     }
-}
 
-/// The texts that meet all conditions. The `rows` that do not are unselected.
-fn matching<'a>(
-    catalogue: &'a Catalogue,
-    (conditions, purpose): (Vec<Condition>, Purpose),
-    rows: &mut [bool],
-    choice: &mut Choice,
-    checkpoint: Checkpoint<'_>,
-) -> ServiceResult<Vec<&'a Document>> {
-    let nothing = TextFields::new();
-    let tables = &catalogue.tables;
-    let as_field = |label: &Label| TextFields::from([(TABLE_CONDITION.to_owned(), label.to_string())]);
-    let labels: Vec<TextFields> = tables.stored.iter().map(|table| as_field(table.label())).collect();
-    let mut labels_of_texts = AllFields::new();
-    for (id, identity) in &catalogue.identities.0 {
-        labels_of_texts.extend(identity.table.as_ref().map(|origin| (*id, as_field(&origin.label))));
+    fn extend(&mut self, texts: &[&Document], rows: &[bool]) {
+        self.texts.extend(texts.iter().map(|text| text.id));
+        self.rows.iter_mut().zip(rows).for_each(|(all, own)| *all |= own);
     }
 
-    let of_texts: Vec<&TextFields> =
-        catalogue.fields.values().chain(&labels).chain(labels_of_texts.values()).collect();
-    let all = RoomFields { texts: &of_texts, rows: Some(&catalogue.tables.rows) };
-    let mut matching: Vec<&Document> = catalogue.texts.iter().collect();
-    let used = conditions.iter().map(|condition| all.field_of(condition));
-    choice.used_fields.add(used.filter(|name| *name != TABLE_CONDITION).map(str::to_owned).collect());
-    for mut condition in conditions {
-        checkpoint()?;
-        if purpose == Purpose::Change {
-            condition = condition.for_change(all).map_err(|error| CorpusError::from(error).0)?;
-        }
-
-        // A field that no text has is probably misspelt.
-        let name = all.field_of(&condition);
-        if !all.has(name) {
-            return Err(no_field(
-                &catalogue.fields,
-                &catalogue.tables,
-                &format!("no text has the field \"{name}\""),
-            ));
-        }
-
-        // The label of a table is tested like a field, once for all its rows.
-        let is_of_tables = name == TABLE_CONDITION;
-        let fields = if is_of_tables { &labels_of_texts } else { &*catalogue.fields };
-        let mut own: Vec<_> = matching.iter().map(|text| fields.get(&text.id).unwrap_or(&nothing)).collect();
-        if is_of_tables {
-            own.extend(&labels);
-        }
-        let tested = if is_of_tables { &mut [] } else { &mut *rows };
-        // A warning counts neither earlier versions nor word lists, which no question is about.
-        let counts = |at: usize| {
-            matching
-                .get(at)
-                .is_some_and(|text| !catalogue.identities.is_earlier(text.id) && text.word_list().is_none())
-        };
-        let met = all.test(&condition, (&own, &counts), tested, &mut choice.warnings);
-        let mut met = met.map_err(|error| CorpusError::from(error).0)?.into_iter();
-        matching.retain(|_| met.next() == Some(true));
-        for (table, _) in met.enumerate().filter(|(_, is_met)| !is_met) {
-            rows[tables.rows.slots_of_table(table)].fill(false);
+    fn add(&mut self, catalogue: &Catalogue, member: Member) {
+        let tables = &catalogue.tables;
+        match member {
+            Member::Text(text) => _ = self.texts.insert(catalogue.texts[text].id),
+            Member::Row(slot) => self.rows[slot as usize] = true,
+            Member::Table(table) if table >= tables.stored.len() => {
+                _ = self.unreadable.insert(catalogue.table_at(table).id)
+            }
+            Member::Table(table) => {
+                self.tables.insert(catalogue.table_at(table).id);
+                for slot in tables.rows.slots_of_table(table) {
+                    self.rows[slot] = tables.rows.standings()[slot] != Standing::Gone;
+                }
+            }
         }
     }
-    Ok(matching)
 }
 
 /// Drops word lists, and texts and rows that were uploaded only for a count or search, unless there are no others.
@@ -547,13 +449,18 @@ pub fn no_field(fields: &AllFields, tables: &Tables, message: &str) -> RequestEr
     RequestError { code: ErrorCode::NotFound, message: message.to_owned(), hint }
 }
 
-pub fn unknown(names: &Names<'_>, missing: &[&str]) -> RequestError {
+pub fn unknown(names: &Names<'_, &Document>, missing: &[&str]) -> RequestError {
     let [only] = missing else {
         let message = format!("{} texts were not found: {}", missing.len(), some_of(missing.iter().copied()));
         return refusal(ErrorCode::NotFound, message);
     };
-    let error = refusal(ErrorCode::NotFound, format!("there is no text called \"{only}\""));
-    match names.nearest(only) {
+    no_text(format!("there is no text called \"{only}\""), names.nearest(only))
+}
+
+/// An error whose hint suggests the `nearest` name.
+pub(crate) fn no_text(message: String, nearest: Option<&str>) -> RequestError {
+    let error = refusal(ErrorCode::NotFound, message);
+    match nearest {
         Some(name) => RequestError { hint: format!("is it \"{name}\"? {}", error.hint), ..error },
         None => error,
     }

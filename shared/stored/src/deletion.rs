@@ -4,9 +4,8 @@ use crate::chosen::{Chosen, Stored};
 use crate::tables::EDITED_ROWS_MAX;
 use crate::{Catalogue, ServiceResult};
 use base::ids::DocumentId;
-use base::limits;
+use corpus::storage::Standing;
 use node::state_machine::Document;
-use questions::row_groups::Standing;
 use rows::{Retired, RowSet};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -72,7 +71,7 @@ impl Catalogue {
 
             deletion.changed.push(table.text.clone());
             deletion.report.texts += rows.iter().filter(is_listed).count() as u64;
-            if is_whole && doomed.len() > limits::DOCUMENTS_MAX {
+            if is_whole {
                 deletion.report.removed.push(id);
             } else {
                 deletion.report.removed.extend(rows.iter().filter(is_listed));

@@ -1,29 +1,35 @@
-//! What answering a question about a cluster's texts takes, wherever it runs: selecting texts and counts, and reading their blocks as a
-//! [`questions::Corpus`]. A server and a tab each supply the lists of texts and jobs, and a [`Source`] of blocks.
+//! What answering a question about a cluster's texts takes, wherever it runs. A server, a tab and the simulator all
+//! [select](Catalogue::select) texts and call [`answer`]. Each supplies a [`Source`] of blocks, and waits for the counts that it is asked for.
 
+mod answer;
 mod archive;
 pub mod browsing;
 mod catalogue;
 pub mod chosen;
 mod cluster;
-mod corpus;
+pub mod counts;
 pub mod deletion;
+mod inventory;
 mod languages;
 mod migrate;
-pub mod names;
 mod results;
 pub mod samples;
 mod seen;
+mod selected;
 pub mod sides;
+mod source;
 pub mod survey;
 pub mod tables;
 pub mod views;
 
+pub use answer::{answer, compare, count};
 pub use archive::Archive;
-pub use catalogue::{Catalogue, Selected, StoredList};
-pub use corpus::{CorpusError, Source, StoredCorpus, batches, parts_of};
+pub use catalogue::{Catalogue, StoredList};
+pub use inventory::names_of;
 pub use languages::stop_word_lists;
 pub use results::{damaged, deleted_result, result_of, table_of};
+pub use selected::{FindJob, Selected, Wanted};
+pub use source::{Source, batches, parts_of};
 pub use uploads::Cluster;
 
 use node::api::{ErrorCode, RequestError};
@@ -32,4 +38,14 @@ pub type ServiceResult<T> = Result<T, RequestError>;
 
 pub fn request_error(code: ErrorCode, message: impl Into<String>, hint: &str) -> RequestError {
     RequestError { code, message: message.into(), hint: hint.to_owned() }
+}
+
+/// A question's error as a request's. One that the storage has raised comes out as it went in.
+pub fn refused(error: corpus::Error) -> RequestError {
+    let code = match error.kind {
+        corpus::ErrorKind::Invalid => ErrorCode::BadRequest,
+        corpus::ErrorKind::NotFound => ErrorCode::NotFound,
+        corpus::ErrorKind::TooLarge => ErrorCode::TooLarge,
+    };
+    error.cause().cloned().unwrap_or_else(|| request_error(code, error.message, error.hint))
 }

@@ -11,11 +11,11 @@ use crate::Catalogue;
 use crate::chosen::{Chosen, Stored};
 use crate::tables::Tables;
 use base::ids::DocumentId;
+use corpus::storage::Standing;
 use node::identities::Identities;
 use node::sight::Sight;
 use node::state_machine::{Document, Job, JobState};
 use pools::Pools;
-use questions::row_groups::Standing;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 use words::Summary;
@@ -126,6 +126,9 @@ impl Catalogue {
 
     /// The count of a part of a pool or of a table would be a selection within it.
     fn job_of_viewer(&self, mut job: Job, pools: &Pools) -> Option<Job> {
+        if !job.is_whole() {
+            return None;
+        }
         let list = &self.tables.rows;
         let whole_of = |id: DocumentId| match list.find(id) {
             Some(slot) => Some(self.tables.stored[list.table_of(slot)].text.id),

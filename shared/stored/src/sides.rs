@@ -1,245 +1,249 @@
-//! The two sides of a comparison, and the counts that fit some texts.
+//! The sides of a comparison.
 
-use crate::chosen::{Checkpoint, Chosen, Stored, choose_within};
-use crate::{Catalogue, Selected, ServiceResult, request_error, result_of};
-use base::ids::{DocumentId, JobId};
-use base::limits;
+use crate::chosen::{Chosen, Stored, choose_within};
+use crate::selected::ids_of;
+use crate::{Catalogue, FindJob, Selected, ServiceResult, Wanted, request_error, result_of};
+use base::ids::DocumentId;
+use corpus::Budget;
+use corpus::selection::{UsedFields, has_condition};
+use corpus::storage::Item;
 use node::api::{ErrorCode, RequestError};
-use node::state_machine::{Document, Job, JobKind, TextFields};
+use node::state_machine::TextFields;
 use questions::Readings;
-use questions::row_groups::Item;
-use questions::selection::{UsedFields, has_condition};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use words::Mode;
 
-/// The length of the summary of a count that a question starts, the same as the page requests.
-pub const TOP: u32 = 50;
-
+#[derive(Clone)]
 pub struct Side {
-    pub name: String,
-    pub counted: Counted,
-    /// What its selection has guessed or left out.
-    pub warnings: Vec<String>,
+    /// If the side is a job, this has only its count.
+    pub texts: Selected,
+    naming: Naming,
     used_fields: UsedFields,
 }
 
+/// A search can still narrow a side, so its name is made last.
+#[derive(Clone)]
+enum Naming {
+    Given(String),
+    /// After its first text.
+    First,
+    /// They are the others, for which their fields may have a name.
+    Others(Option<String>),
+}
+
+impl AsMut<Selected> for Side {
+    fn as_mut(&mut self) -> &mut Selected {
+        &mut self.texts
+    }
+}
+
 impl Side {
-    fn texts(&self) -> &[Document] {
-        match &self.counted {
-            Counted::Job(_) => &[],
-            Counted::Texts(texts) => texts,
-            Counted::Rows(texts) => &texts.documents,
+    pub fn name(&self) -> String {
+        let Selected { documents, tables, rows, hides_rows, .. } = &self.texts;
+        let first = || match tables.in_order(rows, documents).items().next() {
+            Some(Item::Row(slot)) if *hides_rows => {
+                tables.stored[tables.rows.table_of(slot)].text.name.clone()
+            }
+            Some(Item::Row(slot)) => tables.rows.name(slot),
+            Some(Item::Text(text)) => documents[text].name.clone(),
+            None => String::new(),
+        };
+        let of_tables = if *hides_rows {
+            self.texts.table_positions().count()
+        } else {
+            rows.iter().filter(|it| **it).count()
+        };
+        let size = documents.len() + of_tables;
+
+        match &self.naming {
+            Naming::Given(name) => name.clone(),
+            Naming::Others(by_fields) if size > 1 => {
+                by_fields.clone().unwrap_or_else(|| format!("{size} other texts"))
+            }
+            Naming::First | Naming::Others(_) => and_more(&first(), size),
         }
     }
 }
 
-/// The warnings of both sides, each once.
-pub fn warnings_of([a, b]: &[Side; 2]) -> Vec<String> {
-    a.warnings
-        .iter()
-        .chain(b.warnings.iter().filter(|warning| !a.warnings.contains(warning)))
-        .cloned()
-        .collect()
+/// What a comparison is made with.
+#[derive(Clone, Copy, Debug)]
+pub enum Other<'a> {
+    /// Texts, or a job by its id.
+    Named(&'a str),
+    /// The other texts that have the fields by which the target is selected. A search then divides the texts if the target is all of them.
+    Rest,
+    /// A frequency list, so there is only one side.
+    List,
 }
 
-pub enum Counted {
-    Job(Arc<Job>),
-    /// Sorted by name. That is usually their order on disk too, so a count reads them sequentially.
-    Texts(Vec<Document>),
-    /// Some of them are rows, which the asker counts without a job.
-    Rows(Box<Selected>),
+impl<'a> Other<'a> {
+    /// Takes the parameter that names it, which may be blank.
+    pub fn new(which: &'a str, has_list: bool) -> Other<'a> {
+        match which.trim() {
+            _ if has_list => Other::List,
+            "" => Other::Rest,
+            which => Other::Named(which),
+        }
+    }
 }
 
-/// Texts are counted as the job on the other side was, or else in `mode`.
-pub fn common_rules(sides: &[Side; 2], mode: Mode) -> ServiceResult<(Mode, JobKind)> {
-    let mut rules = sides.iter().filter_map(|side| match &side.counted {
-        Counted::Job(job) => Some((job.options.mode, job.kind)),
-        Counted::Texts(_) | Counted::Rows(_) => None,
-    });
-    let (mode, kind) = rules.next().unwrap_or((mode, JobKind::Words));
-    if let Some((other, _)) = rules.find(|other| (other.0.current(), other.1) != (mode.current(), kind)) {
-        let message = match other.current() == mode.current() {
+impl Catalogue {
+    /// The sides of a comparison. [`Wanted::which`] is its target, and its search applies to both.
+    pub fn sides(
+        &self,
+        wanted: &Wanted,
+        other: Other<'_>,
+        find_job: FindJob<'_>,
+        budget: &dyn Budget,
+    ) -> ServiceResult<Vec<Side>> {
+        if wanted.which.trim().is_empty() {
+            return Err(refusal("there is nothing to compare", "name texts, or a finished count"));
+        }
+        let mut sides = vec![self.side(&wanted.which, find_job, budget)?];
+        match other {
+            Other::Named(which) => sides.push(self.side(which, find_job, budget)?),
+            Other::Rest => sides.push(self.others(&sides[0], wanted.mentioning.as_deref(), budget)?),
+            Other::List => {}
+        }
+        if let [target, rest] = &mut sides[..]
+            && let Some(search) = wanted.mentioning.as_ref().filter(|_| rest.texts.pending.keeps_others)
+        {
+            target.naming = Naming::Given(format!("texts that mention {search}"));
+        }
+
+        // One warning about all texts takes the place of those about each side.
+        let mut readings = Readings::default();
+        let (mode, length) = common_rules(&sides, wanted)?;
+        for Side { texts, .. } in sides.iter_mut().filter(|side| side.texts.count.job().is_none()) {
+            let own = self.readings(&texts.documents);
+            texts.warnings.retain(|warning| Some(warning) != own.warning().as_ref());
+            readings.merge(own);
+
+            texts.mode = mode;
+            texts.length = length;
+            texts.pending.search.clone_from(&wanted.mentioning);
+            texts.check_tables()?;
+        }
+        sides[0].texts.warnings.extend(readings.warning());
+        Ok(sides)
+    }
+
+    fn side(&self, which: &str, find_job: FindJob<'_>, budget: &dyn Budget) -> ServiceResult<Side> {
+        if let Some(job) = which.trim().parse().ok().map(find_job).transpose()?.flatten() {
+            result_of(&job)?;
+            let first = job.documents.first().and_then(|id| self.any_text(*id));
+            let name = and_more(
+                first.as_ref().map_or("a text that was deleted", |text| &text.name),
+                job.documents.len(),
+            );
+            let texts = Selected::of_job(Arc::new(job));
+            return Ok(Side { texts, naming: Naming::Given(name), used_fields: UsedFields::default() });
+        }
+
+        let chosen = choose_within(self, which, Stored::Once, budget)?;
+        if chosen.is_empty() {
+            return Err(refusal("there are no texts", "add some"));
+        }
+        let naming =
+            if has_condition(which) { Naming::Given(which.trim().to_owned()) } else { Naming::First };
+        Ok(Side {
+            used_fields: chosen.used_fields.clone(),
+            texts: self.selected(chosen, Mode::default()),
+            naming,
+        })
+    }
+
+    fn others(&self, target: &Side, search: Option<&str>, budget: &dyn Budget) -> ServiceResult<Side> {
+        let mut others = choose_within(self, "", Stored::Once, budget)?;
+        others.warnings.clear();
+        self.unselect(&mut others, &target.texts)?;
+
+        let bare = TextFields::new();
+        let mut texts = Vec::new();
+        for text in others.texts {
+            let fields = self.fields.get(&text.id).unwrap_or(&bare);
+            texts.push((text, fields));
+        }
+        let by_fields = target.used_fields.narrow(&mut texts, Some(&self.tables.rows), &mut others.rows);
+        others.texts = texts.into_iter().map(|(text, _)| text).collect();
+
+        if !others.is_empty() {
+            let texts = self.selected(others, Mode::default());
+            return Ok(Side { texts, naming: Naming::Others(by_fields), used_fields: UsedFields::default() });
+        }
+        if search.is_none() {
+            return Err(refusal("there are no other texts", "add one to compare with"));
+        }
+        let mut rest = Side { naming: Naming::Others(None), ..target.clone() };
+        rest.texts.pending.keeps_others = true;
+        Ok(rest)
+    }
+
+    /// Takes the texts of a side out of `others`, with their copies.
+    fn unselect(&self, others: &mut Chosen, side: &Selected) -> ServiceResult<()> {
+        let list = &self.tables.rows;
+        let mut named: BTreeSet<DocumentId> = side.documents.iter().map(|text| text.id).collect();
+        let mut rows = side.rows.clone();
+        rows.resize(list.len(), false);
+        if let Some(job) = side.count.job() {
+            ids_of(job)?;
+            for id in &job.documents {
+                let slots = list.find(*id).map(|slot| slot as usize..slot as usize + 1);
+                let slots = slots.or_else(|| Some(list.slots_of_table(self.tables.position(*id)?)));
+                rows[slots.unwrap_or_default()].fill(true);
+            }
+            named.extend(&job.documents);
+        }
+
+        named.extend(self.identities.copies_of(&named).into_keys());
+        list.add_copies(&mut rows);
+        others.texts.retain(|document| !named.contains(&document.id));
+        others.rows.iter_mut().zip(rows).for_each(|(is_other, is_named)| *is_other &= !is_named);
+        Ok(())
+    }
+}
+
+/// The mode and the length of the phrases. Texts are counted as the job on the other side was, or else as `wanted`.
+fn common_rules(sides: &[Side], wanted: &Wanted) -> ServiceResult<(Mode, u8)> {
+    let jobs: Vec<&Selected> =
+        sides.iter().map(|side| &side.texts).filter(|texts| texts.count.job().is_some()).collect();
+    let Some(&&Selected { mode, length, .. }) = jobs.first() else { return Ok((wanted.mode, wanted.length)) };
+
+    if wanted.mentioning.is_some() {
+        return Err(refusal(
+            "a finished count cannot be searched",
+            "name its texts, or leave out the option mentioning",
+        ));
+    }
+    if wanted.length > 1 && wanted.length != length {
+        return Err(refusal(
+            "that count has another length",
+            "name its texts, or leave out the option length",
+        ));
+    }
+    if let Some(other) =
+        jobs.iter().find(|other| (other.mode.current(), other.length) != (mode.current(), length))
+    {
+        let message = match other.mode.current() == mode.current() {
             true => "one count is of words, and the other of phrases".to_owned(),
-            false => format!("one count is in the mode {mode}, and the other in {other}"),
+            false => format!("one count is in the mode {mode}, and the other in {}", other.mode),
         };
         return Err(refusal(message, "count the texts of one of them again"));
     }
-    if mode.has_legacy_rules() && sides.iter().any(|side| !matches!(side.counted, Counted::Job(_))) {
+    if mode.has_legacy_rules() && jobs.len() < sides.len() {
         return Err(refusal(
             "the word rules have changed since that count was made",
             "count again, and compare the new count",
         ));
     }
-    Ok((mode, kind))
-}
-
-/// Whether it counts each of these texts once, and no other.
-pub fn is_count_of(job: &Job, texts: &[Document], rules: (Mode, JobKind)) -> bool {
-    if (job.options.mode, job.kind) != rules || job.documents.len() != texts.len() {
-        return false;
+    if sides.len() == 1 && length > 1 {
+        return Err(refusal(
+            "a reference list has single words, and this count has phrases",
+            "compare two counts",
+        ));
     }
-    let counted: BTreeSet<&DocumentId> = job.documents.iter().collect();
-    texts.iter().all(|text| counted.contains(&text.id) && job.has_read(text))
-}
-
-/// What `a` and `b` name: texts, or a job by its id. Without a name, `b` is the other texts that have the fields by which `a` is selected.
-pub fn sides(
-    catalogue: &Catalogue,
-    jobs: &[Job],
-    a: &str,
-    b: &str,
-    checkpoint: Checkpoint<'_>,
-) -> ServiceResult<[Side; 2]> {
-    if a.trim().is_empty() {
-        return Err(refusal("there is nothing to compare", "name texts, or a finished count"));
-    }
-    let a = side(checkpoint, catalogue, jobs, a)?;
-    let b = if b.trim().is_empty() {
-        others(checkpoint, catalogue, &a)?
-    } else {
-        side(checkpoint, catalogue, jobs, b)?
-    };
-
-    // One warning about all texts takes the place of those about each side.
-    let mut both = [a, b];
-    let mut readings = Readings::default();
-    for side in &mut both {
-        let own = catalogue.readings(side.texts());
-        side.warnings.retain(|warning| Some(warning) != own.warning().as_ref());
-        readings.merge(own);
-    }
-    both[0].warnings.extend(readings.warning());
-    Ok(both)
-}
-
-fn others(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, a: &Side) -> ServiceResult<Side> {
-    let (mut named, mut rows): (BTreeSet<DocumentId>, Vec<bool>) = match &a.counted {
-        Counted::Job(job) => (job.documents.iter().copied().collect(), rows_of_job(catalogue, job)),
-        Counted::Texts(texts) => {
-            (texts.iter().map(|text| text.id).collect(), vec![false; catalogue.tables.rows.len()])
-        }
-        Counted::Rows(texts) => (texts.documents.iter().map(|text| text.id).collect(), texts.rows.clone()),
-    };
-    named.extend(catalogue.identities.copies_of(&named).into_keys());
-    catalogue.tables.rows.add_copies(&mut rows);
-
-    let mut others = choose_within(catalogue, "", Stored::Once, checkpoint)?;
-    others.texts.retain(|document| !named.contains(&document.id));
-    others.rows.iter_mut().zip(rows).for_each(|(is_other, is_named)| *is_other &= !is_named);
-
-    let bare = TextFields::new();
-    let fields_of = |text: &Document| catalogue.fields.get(&text.id).unwrap_or(&bare);
-    let mut texts = Vec::new();
-    for text in others.texts {
-        let fields = fields_of(&text);
-        texts.push((text, fields));
-    }
-    let by_fields = a.used_fields.narrow(&mut texts, Some(&catalogue.tables.rows), &mut others.rows);
-    others.texts = texts.into_iter().map(|(text, _)| text).collect();
-
-    let name = match size(catalogue, &others) {
-        0 => return Err(refusal("there are no other texts", "add one to compare with")),
-        1 => first_name(catalogue, &others).unwrap_or_default(),
-        several => by_fields.unwrap_or_else(|| format!("{several} other texts")),
-    };
-    Ok(Side {
-        name,
-        counted: counted(catalogue, others)?,
-        warnings: Vec::new(),
-        used_fields: UsedFields::default(),
-    })
-}
-
-fn rows_of_job(catalogue: &Catalogue, job: &Job) -> Vec<bool> {
-    let tables = &catalogue.tables;
-    let mut rows = vec![false; tables.rows.len()];
-    for id in &job.documents {
-        let slots = tables.rows.find(*id).map(|slot| slot as usize..slot as usize + 1);
-        let slots = slots.or_else(|| Some(tables.rows.slots_of_table(tables.position(*id)?)));
-        rows[slots.unwrap_or_default()].fill(true);
-    }
-    rows
-}
-
-/// The number of chosen texts, as the client knows them.
-fn size(catalogue: &Catalogue, chosen: &Chosen) -> usize {
-    if !catalogue.hides_rows() {
-        return chosen.len();
-    }
-    let mut rows = Chosen { rows: chosen.rows.clone(), ..Chosen::default() };
-    chosen.texts.len() + rows.take_tables(&catalogue.tables).len()
-}
-
-fn first_name(catalogue: &Catalogue, chosen: &Chosen) -> Option<String> {
-    let first = catalogue.tables.in_order(&chosen.rows, &chosen.texts).and_then(|rows| rows.items().next());
-    match first.unwrap_or(Item::Text(0)) {
-        Item::Row(slot) if catalogue.hides_rows() => {
-            Some(catalogue.tables.stored[catalogue.tables.rows.table_of(slot)].text.name.clone())
-        }
-        Item::Row(slot) => Some(catalogue.tables.rows.name(slot)),
-        Item::Text(text) => Some(chosen.texts.get(text)?.name.clone()),
-    }
-}
-
-fn counted(catalogue: &Catalogue, chosen: Chosen) -> ServiceResult<Counted> {
-    let selected = catalogue.selected(chosen, Mode::default());
-    selected.check_tables()?;
-    Ok(if selected.has_rows() {
-        Counted::Rows(Box::new(selected))
-    } else {
-        Counted::Texts(selected.documents)
-    })
-}
-
-impl Selected {
-    /// What a job has to name to count them, as it must for phrases. `None` if that is too much.
-    pub fn for_job(self) -> Option<Vec<Document>> {
-        let Selected { documents, rows, tables, .. } = self;
-        let mut chosen = Chosen { texts: documents, rows, ..Chosen::default() };
-        let mut whole = Vec::new();
-        if chosen.len() > limits::JOB_DOCUMENTS_MAX {
-            whole = chosen.take_whole_tables(&tables, Stored::Once);
-        }
-        if chosen.len() + whole.len() > limits::JOB_DOCUMENTS_MAX {
-            return None;
-        }
-
-        let rows: Vec<Document> = chosen.slots().map(|slot| tables.document(slot)).collect();
-        let whole = whole.into_iter().map(|table| tables.stored[table].text.clone());
-        Some(chosen.texts.into_iter().chain(rows).chain(whole).collect())
-    }
-}
-
-fn side(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, jobs: &[Job], named: &str) -> ServiceResult<Side> {
-    let id = named.trim().parse::<JobId>().ok();
-    if let Some(job) = id.and_then(|id| jobs.iter().find(|job| job.id == id)) {
-        result_of(job)?;
-        let first = job.documents.first().and_then(|id| catalogue.any_text(*id));
-        let name = and_more(
-            first.as_ref().map_or("a text that was deleted", |text| &text.name),
-            job.documents.len(),
-        );
-        return Ok(Side {
-            name,
-            counted: Counted::Job(Arc::new(job.clone())),
-            warnings: Vec::new(),
-            used_fields: UsedFields::default(),
-        });
-    }
-    let texts = choose_within(catalogue, named, Stored::Once, checkpoint)?;
-    let first = first_name(catalogue, &texts).ok_or_else(|| refusal("there are no texts", "add some"))?;
-    let name = if has_condition(named) {
-        named.trim().to_owned()
-    } else {
-        and_more(&first, size(catalogue, &texts))
-    };
-    Ok(Side {
-        name,
-        warnings: texts.warnings.clone(),
-        used_fields: texts.used_fields.clone(),
-        counted: counted(catalogue, texts)?,
-    })
+    Ok((mode, length))
 }
 
 /// `novel.txt and 2 more`.
@@ -265,9 +269,10 @@ mod tests {
         let room = room_of(&texts, &fields);
 
         let others = |a: &str| {
-            let [_, b] = sides(&room, &[], a, "", &|| Ok(())).unwrap();
-            let names: Vec<&str> = b.texts().iter().map(|text| text.name.as_str()).collect();
-            format!("{}: {}", b.name, names.join(" "))
+            let wanted = Wanted { which: a.to_owned(), ..Wanted::new(&Default::default(), 1) };
+            let b = room.sides(&wanted, Other::Rest, &|_| Ok(None), &corpus::Unlimited).unwrap().remove(1);
+            let names: Vec<&str> = b.texts.documents.iter().map(|text| text.name.as_str()).collect();
+            format!("{}: {}", b.name(), names.join(" "))
         };
         assert_eq!(others("rating<3"), "rating 4 or 5: fine great");
         assert_eq!(others("bad"), "3 other texts: emma fine great");

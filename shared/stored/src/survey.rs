@@ -5,4 +5,5 @@ mod holder;
 mod waves;
 
 pub use holder::findings;
-pub use waves::{Asker, survey, survey_rows};
+pub use waves::Asker;
+pub(crate) use waves::survey;

@@ -4,7 +4,6 @@
 
 mod changes;
 mod doubts;
-mod events;
 mod fitting;
 mod import;
 mod loading;
@@ -26,9 +25,9 @@ use base::ids::{DocumentId, Hash};
 use base::time::Time;
 use bytes::Bytes;
 use catalogue::migrate::Comparison;
+use corpus::storage::{Numbering, RecentLists, RowList, Shown, Slot, Standing};
 use node::api::{ErrorCode, ListedTable, RequestError};
 use node::state_machine::{BlockRef, Body, Document};
-use questions::row_groups::{RowList, Rows, Shown, Slot, Standing};
 use rows::labels::Label;
 use rows::{Malformed, Retired, Texts};
 use std::sync::Arc;
@@ -44,6 +43,8 @@ pub struct Tables {
     pub rows: Arc<RowList>,
     /// Those of whose columns a block cannot be read now.
     pub unreadable: Vec<Document>,
+    /// They are here so that they go with the catalogue, and no deleted word stays in them.
+    pub(crate) recent_lists: RecentLists,
     /// Their columns are read only when a project has a new table.
     trashed: Vec<ListedTable>,
     /// The comparison of old tables that this reader has made, and that the room has yet to [record](crate::migrate).
@@ -156,13 +157,10 @@ impl Tables {
         }
     }
 
-    /// The `selected` rows among other texts, which are sorted by name. `None` if there are no such rows.
-    pub fn in_order(&self, selected: &[bool], texts: &[Document]) -> Option<Rows> {
-        if !selected.contains(&true) {
-            return None;
-        }
+    /// The `selected` rows among other texts, which are sorted by name.
+    pub fn in_order(&self, selected: &[bool], texts: &[Document]) -> Numbering {
         let texts: Vec<_> = texts.iter().map(|text| (text.name.as_str(), Some(text.id))).collect();
-        Some(Rows::new(self.rows.clone(), selected, &texts))
+        Numbering::new(&self.rows, selected, &texts)
     }
 
     /// The blocks with the texts of a group, by its number in `rows`.

@@ -5,16 +5,16 @@ use crate::{Catalogue, ServiceResult, request_error};
 use api::{DocumentList, DocumentView};
 use base::ids::DocumentId;
 use base::limits;
+use corpus::storage::{Item, Slot, Standing};
 use node::api::ErrorCode;
 use node::identities::Identities;
 use node::state_machine::Document;
 use questions::report::thousands;
-use questions::row_groups::{Item, Slot, Standing};
 
 /// Which part of a list is wanted.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Extent {
-    /// Whether a table stands for its rows if all of them are selected, however few they are.
+    /// Whether a table stands for its rows on a page too, if all of them are selected. In a list without pages, it always does.
     pub tables: bool,
     pub offset: Option<usize>,
     pub limit: Option<usize>,
@@ -101,7 +101,7 @@ impl Catalogue {
             chosen.unreadable.iter().map(|text| DocumentView { rows: Some(0), ..document(text) }).collect();
         if self.hides_rows() {
             tables.extend(chosen.take_tables(&self.tables).into_iter().map(|table| self.table_view(table)));
-        } else if extent.tables || !is_paged && chosen.len() > limits::DOCUMENTS_MAX {
+        } else if extent.tables || !is_paged {
             tables.extend(
                 chosen
                     .take_whole_tables(&self.tables, stored)
@@ -133,12 +133,9 @@ impl Catalogue {
         let skipped = first.saturating_sub(tables.len());
         let mut documents: Vec<DocumentView> = tables.into_iter().skip(first).take(length).collect();
         let rest = length - documents.len();
-        match self.tables.in_order(&chosen.rows, &chosen.texts) {
-            Some(rows) => documents.extend(rows.items().skip(skipped).take(rest).map(view)),
-            None => {
-                documents.extend((0..chosen.texts.len()).skip(skipped).take(rest).map(Item::Text).map(view))
-            }
-        }
+        documents.extend(
+            self.tables.in_order(&chosen.rows, &chosen.texts).items().skip(skipped).take(rest).map(view),
+        );
         Ok(DocumentList { documents, total: is_paged.then_some(total as u64), warnings: chosen.warnings })
     }
 }

@@ -121,6 +121,10 @@ impl Sheet<'_> {
             XlsxError::RowColumnLimitError => {
                 io::Error::new(io::ErrorKind::InvalidInput, "the table has more columns than Excel's 16,384")
             }
+            XlsxError::MaxStringLengthExceeded => io::Error::new(
+                io::ErrorKind::InvalidInput,
+                "a text has more characters than the 32,767 of a cell in Excel",
+            ),
             error => io::Error::other(error),
         })
     }
@@ -163,6 +167,16 @@ fn row(text: &ComparedTexts, word: &ComparedWord) -> Vec<Cell> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_text_that_does_not_fit_into_a_cell_is_refused() {
+        let write = |length| {
+            let rows = vec![vec!["novel".into(), "𝔸".repeat(length).as_str().into()]];
+            Sheet { name: "texts", head: vec!["name", "text"], rows }.write_workbook(Vec::new())
+        };
+        assert!(write(16_383).is_ok());
+        assert!(write(16_384).unwrap_err().to_string().contains("32,767"));
+    }
 
     #[test]
     fn texts_stay_texts_and_numbers_numbers() {

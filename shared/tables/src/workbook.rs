@@ -48,6 +48,10 @@ pub fn write_sheet(
     write_rows(&mut workbook, table.name, &columns, rows, |sheet, row, cells| {
         for (column, cell) in (0..).zip(cells.as_ref()) {
             match cell {
+                // The first column only names its row. In the others, a text that is cut short would be a loss.
+                Cell::Text(text) if column > 0 && text.encode_utf16().nth(CELL_MAX).is_some() => {
+                    return Err(XlsxError::MaxStringLengthExceeded);
+                }
                 Cell::Text(text) => write_text(sheet, row, column, text)?,
                 Cell::Before(text) => {
                     sheet.write_string_with_format(row, column, truncate_cell(text), &before)?;

@@ -64,6 +64,7 @@ fn command(command_in_log: &Command) -> (String, Option<Call>) {
         | Command::SetFields { .. } => "text",
         Command::SubmitJob { .. }
         | Command::SubmitJobOf { .. }
+        | Command::SubmitJobOnRows { .. }
         | Command::CancelJob { .. }
         | Command::FinishJob { .. }
         | Command::FailJob { .. }

@@ -113,7 +113,7 @@ pub use ngrams::{
 };
 pub use offsets::{PLACEHOLDERS, as_counted, for_each_token, prefix_as_counted};
 pub use options::WordOptions;
-pub use overview::Overview;
+pub use overview::{Overview, OverviewBuilder};
 pub use partial::Partial;
 pub use reader::{Cursor, TableReader};
 pub use report::{CSV_HEADER, CountReport, ReportDocument, ReportWord, ReportWorker, put_csv_line};

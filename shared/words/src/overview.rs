@@ -34,7 +34,7 @@ impl Overview {
 
 /// Accumulates an overview. Each distinct word must be added exactly once.
 #[derive(Debug)]
-pub(super) struct OverviewBuilder {
+pub struct OverviewBuilder {
     total: u64,
     unique: u64,
     letters: Letters,
@@ -45,11 +45,13 @@ pub(super) struct OverviewBuilder {
 }
 
 impl OverviewBuilder {
+    /// Keeps the `top` most frequent words.
     pub fn new(top: usize) -> OverviewBuilder {
         let (letters, kept) = (Letters::default(), BinaryHeap::new());
         OverviewBuilder { total: 0, unique: 0, letters, kept_max: top.max(1), kept, least: None }
     }
 
+    /// Adds a word with its frequency.
     pub fn add(&mut self, word: &[u8], count: u64) {
         self.total = self.total.saturating_add(count);
         self.unique += 1;
@@ -72,7 +74,7 @@ impl OverviewBuilder {
     }
 
     /// Merges a builder that saw a disjoint set of words.
-    pub fn absorb(&mut self, others: OverviewBuilder) {
+    pub(super) fn absorb(&mut self, others: OverviewBuilder) {
         self.total = self.total.saturating_add(others.total);
         self.unique += others.unique;
         self.letters += others.letters;
@@ -80,6 +82,7 @@ impl OverviewBuilder {
         others.kept.into_iter().for_each(|Reverse((count, Reverse(word)))| self.keep(&word, count));
     }
 
+    /// Takes the size of the text, which the words do not tell.
     pub fn finish(self, top: usize, bytes: u64, lines: u64) -> Overview {
         let OverviewBuilder { total, unique, letters, kept, least, .. } = self;
         let counted = |(count, word)| CountedWord { word, count };

@@ -165,6 +165,12 @@ impl ReportWord {
         let hex = std::str::from_utf8(word).is_err().then(|| HEXLOWER.encode(word));
         ReportWord { word: String::from_utf8_lossy(word).into_owned(), hex, length: None, count }
     }
+
+    /// The word as it was counted.
+    pub fn bytes(&self) -> Vec<u8> {
+        let exact = self.hex.as_ref().and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok());
+        exact.unwrap_or_else(|| self.word.clone().into_bytes())
+    }
 }
 
 impl From<&CountedWord> for ReportWord {

@@ -11,10 +11,11 @@ use crate::workspace::{Workspace, check};
 use crate::{page, test_tools};
 
 /// The packages that only read texts and answer questions. Their changes do not affect how a cluster or a tab behaves.
-const TEXT_CODE: [&str; 8] = [
+const TEXT_CODE: [&str; 9] = [
     "bindings",
     "relay/local",
     "relay/wordraft/tests/commands",
+    "shared/corpus",
     "shared/measures",
     "shared/questions",
     "shared/search",

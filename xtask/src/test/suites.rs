@@ -495,8 +495,9 @@ fn columnar(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
 /// The first tier does not optimise the questions, which would make this several times as slow.
 fn calibration(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
     let optimised = "--config=profile.test.package.wordraft-questions.opt-level=1";
+    let tasks = "--config=profile.test.package.wordraft-corpus.opt-level=1";
     let mut tests =
-        workspace.cargo(&["test", "--locked", "--package", "wordraft-questions", "--lib", optimised]);
+        workspace.cargo(&["test", "--locked", "--package", "wordraft-questions", "--lib", optimised, tasks]);
     filters::add(&mut tests, &["--ignored", "--nocapture"], &["chance::calibration::"])?;
     tally.tests("Calibration", "how often trends and changes claim something in noise", [tests]);
     Ok(())

@@ -135,7 +135,13 @@ impl Step {
             _ if stage > 0 => return None,
             Step::CountReport { id, job, .. } => {
                 let options = JobOptions { mode: Mode::Whitespace, top: 1, verify: 1 };
-                Request::SubmitJob { job: Some(*job), documents: vec![*id], options, kind: JobKind::Words }
+                Request::SubmitJob {
+                    job: Some(*job),
+                    documents: vec![*id],
+                    options,
+                    kind: JobKind::Words,
+                    left_out: Vec::new(),
+                }
             }
             Step::DeleteReport(id) => {
                 Request::DeleteTexts { ids: vec![*id], rows: Vec::new(), keeps_results: true }

@@ -52,7 +52,7 @@ enum Subject {
 /// A simulated task has its member to itself.
 struct Unlimited;
 
-impl ::questions::Budget for Unlimited {}
+impl ::corpus::Budget for Unlimited {}
 
 /// Answers the surveys of real questions, and those of the other clients.
 pub fn findings(holding: &mut Holding<'_>) -> Result<Vec<u8>, ComputeError> {

@@ -300,7 +300,7 @@ impl Model {
         seen.ids.iter().try_for_each(|(version, id)| self.check_id(*version, *id))
     }
 
-    pub fn check_id(&mut self, version: Version, id: DocumentId) -> Result<(), String> {
+    fn check_id(&mut self, version: Version, id: DocumentId) -> Result<(), String> {
         if let Some(known) = self.ids.get(&version) {
             return if *known == id { Ok(()) } else { Err(format!("{version:?} has changed its id")) };
         }

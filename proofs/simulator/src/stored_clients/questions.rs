@@ -11,21 +11,24 @@ use base::ids::{DocumentId, Hash};
 use base::rng::Rng;
 use base::time::Duration;
 use bytes::Bytes;
+use corpus::{Budget, Unlimited};
 use node::api::{Reply, Request};
-use node::state_machine::{BlockRef, Job, JobKind, JobOptions, Retention};
+use node::state_machine::{BlockRef, Document, Job, Retention};
 use questions::collocates::{CollocateSort, Collocates};
 use questions::concordance::{Find, HitOrder};
 use questions::dispersion::Dispersion;
 use questions::distinctive::Distinctive;
 use questions::frequencies::Frequencies;
-use questions::word_list::{self, WordList};
-use questions::{Budget, Options, Question};
+use questions::matches::Listed;
+use questions::word_list::WordList;
+use questions::{Analysis, Answer as _, Ask, Common, Question};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::rc::Rc;
 use std::sync::Arc;
-use stored::{Catalogue, Cluster as _, CorpusError, Selected, ServiceResult, Source, StoredCorpus};
+use stored::counts::{self, Progress};
+use stored::{Catalogue, Cluster as _, Selected, ServiceResult, Source, Wanted, refused};
 use uploads::Session;
 use words::{Mode, Table};
 
@@ -138,19 +141,26 @@ impl Client {
     /// Returns false if there was no answer, for a reason that faults or a deletion can explain.
     async fn ask(&self, kind: Kind) -> Result<bool, String> {
         let link = self.room.connect().await;
-        let Some(mut texts) = tolerate(select(&link).await)?.filter(|texts| texts.documents.len() > 1) else {
+        let Some(catalogue) = tolerate(Catalogue::read(&link, &Arc::default()).await)? else {
             return Ok(false);
         };
-        if matches!(kind, Kind::WordList) {
-            let Some(job) = tolerate(count(&link, &texts).await)? else { return Ok(false) };
-            texts.job = Some(job);
+        let own: Vec<&Document> = catalogue.texts.iter().filter(|text| text.name.starts_with(NAME)).collect();
+        if own.len() < 2 {
+            return Ok(false);
         }
 
-        let phrase = self.phrase_of(&texts, &mut self.room.rng());
-        let on_cluster = replayed(&link, |source: Replay<'_>| answer(kind, &phrase, source, &texts)).await;
+        let phrase = self.phrase_of(&own, &mut self.room.rng());
+        let which = own.iter().map(|text| text.id.to_string()).collect::<Vec<_>>().join(",");
+        let wanted = Wanted { which, mentioning: None, mode: MODE, length: 1, labels: false };
+        let texts =
+            catalogue.select(&wanted, None, &|_| Ok(None), &Unlimited).map_err(|error| error.message)?;
+        let on_cluster = answer_on_cluster(&link, &catalogue, texts.clone(), (kind, &phrase)).await;
         let Some(found) = tolerate(on_cluster)? else { return Ok(false) };
 
-        let expected = answer(kind, &phrase, Copies(&self.notes.borrow().chunks), &texts);
+        let mut alone = Selected::of(texts.documents, MODE);
+        alone.count = Progress::Here;
+        let expected = answer(kind, &phrase, &Copies(&self.notes.borrow().chunks), &mut alone);
+        let expected = expected.map(Option::unwrap_or_default);
         if expected.as_ref() != Ok(&found) {
             return Err(format!(
                 "the question {kind:?} about \"{phrase}\" got {found}, and not {expected:?}"
@@ -161,10 +171,9 @@ impl Client {
     }
 
     /// A word of the texts, which may be followed by any other.
-    fn phrase_of(&self, texts: &Selected, rng: &mut Rng) -> String {
+    fn phrase_of(&self, texts: &[&Document], rng: &mut Rng) -> String {
         let notes = self.notes.borrow();
-        let chunks =
-            texts.documents.iter().flat_map(|text| &text.blocks).map(|block| &notes.chunks[&block.hash]);
+        let chunks = texts.iter().flat_map(|text| &text.blocks).map(|block| &notes.chunks[&block.hash]);
         let words = chunks.flat_map(|chunk| chunk.split(u8::is_ascii_whitespace));
         let plain = words.filter(|word| !word.is_empty() && word.iter().all(u8::is_ascii_lowercase));
         let word = String::from_utf8_lossy(pick(rng, plain).unwrap_or(b"absent"));
@@ -172,75 +181,97 @@ impl Client {
     }
 }
 
-async fn select(link: &Link) -> ServiceResult<Selected> {
-    let catalogue = Catalogue::read(link, &Arc::default()).await?;
-    let own = catalogue.texts.iter().filter(|text| text.name.starts_with(NAME));
-    Ok(Selected::of(own.cloned().collect(), MODE))
-}
-
-async fn count(link: &Link, texts: &Selected) -> ServiceResult<Arc<Job>> {
-    let documents = texts.documents.iter().map(|text| text.id).collect();
-    let options = JobOptions { mode: MODE, top: 1, verify: 1 };
-    let submit = Request::SubmitJob { job: None, documents, options, kind: JobKind::Words };
-    let Reply::Job(job) = link.send(submit).await? else { unreachable!("another reply") };
-    let Reply::Job(job) = link.send(Request::AwaitJob { job: job.id }).await? else {
-        unreachable!("another reply")
-    };
-    Ok(Arc::new(Job::clone(&job)))
-}
-
-/// The answer, written out so that answers of all kinds can be compared.
-fn answer<S: Source<Count = Table>>(
-    kind: Kind,
-    phrase: &str,
-    source: S,
-    texts: &Selected,
+/// Does what a server does: it answers, and has the texts counted first if that is wanted.
+async fn answer_on_cluster(
+    link: &Link,
+    catalogue: &Catalogue,
+    mut texts: Selected,
+    (kind, phrase): (Kind, &str),
 ) -> ServiceResult<String> {
-    let corpus = &StoredCorpus::new(source, texts.clone());
-    let phrase = phrase.to_owned();
-    match kind {
-        Kind::WordList => {
-            written_out(WordList { prefix: String::new(), min: 1, order: word_list::Order::Count }, corpus)
+    loop {
+        let step = |source: Replay<'_>| {
+            let mut texts = texts.clone();
+            answer(kind, phrase, &source, &mut texts).map(|answer| (answer, texts))
+        };
+        let found;
+        (found, texts) = replayed(link, step).await?;
+        let Progress::Wanted(purpose) = texts.count else { return Ok(found.unwrap_or_default()) };
+
+        let Reply::Jobs(jobs) = link.send(Request::ListJobs).await? else { unreachable!("another reply") };
+        let mut ended = None;
+        if let Some(job) = counts::start(link, catalogue, jobs, &texts, purpose).await? {
+            let Reply::Job(job) = link.send(Request::AwaitJob { job }).await? else {
+                unreachable!("another reply")
+            };
+            ended = Some(*job);
         }
-        Kind::Frequencies => {
-            written_out(Frequencies { words: vec![phrase], list: None, by: None, counts: true }, corpus)
-        }
-        Kind::Find(sort) => written_out(Find { phrase, width: 3, sort }, corpus),
-        Kind::Collocates => written_out(
-            Collocates { word: phrase, left: 3, right: 3, min: 1, sort: CollocateSort::Mi, explain: None },
-            corpus,
-        ),
-        Kind::Dispersion => written_out(Dispersion { phrase, by: None }, corpus),
-        Kind::Keywords => written_out(Distinctive { by: None, top: 5, min: 1, exclusive: false }, corpus),
+        counts::settle(link, &mut texts, ended).await?;
     }
 }
 
-fn written_out<Q: Question<Answer: Debug>, S: Source<Count = Table>>(
+/// The answer, written out so that answers of all kinds can be compared.
+fn answer(
+    kind: Kind,
+    phrase: &str,
+    source: &impl Source,
+    texts: &mut Selected,
+) -> ServiceResult<Option<String>> {
+    let phrase = phrase.to_owned();
+    match kind {
+        Kind::WordList => written_out(WordList::default(), source, texts),
+        Kind::Frequencies => written_out(
+            Frequencies { words: vec![phrase], list: None, by: None, counts: true },
+            source,
+            texts,
+        ),
+        Kind::Find(sort) => written_out(Find { phrase, width: 3, sort }, source, texts),
+        Kind::Collocates => written_out(
+            Collocates { word: phrase, left: 3, right: 3, min: 1, sort: CollocateSort::Mi, explain: None },
+            source,
+            texts,
+        ),
+        Kind::Dispersion => written_out(Dispersion { phrase, by: None }, source, texts),
+        Kind::Keywords => {
+            written_out(Distinctive { by: None, top: 5, min: 1, exclusive: false }, source, texts)
+        }
+    }
+}
+
+/// A cursor names the job that has counted the texts, if there was one, so it is left out.
+fn written_out<Q: Question<Answer: Debug>>(
     question: Q,
-    corpus: &StoredCorpus<S>,
-) -> ServiceResult<String> {
-    let answer = question.ask(corpus, &Options { limit: 20, ..Options::default() });
-    answer.map(|answer| format!("{answer:?}")).map_err(|CorpusError(error)| error)
+    source: &impl Source,
+    texts: &mut Selected,
+) -> ServiceResult<Option<String>> {
+    let common = Common { mode: Some(MODE), matches: Listed::Never, ..Common::default() };
+    let mut ask = Ask::new(question, common, Analysis::default(), |_| Ok("")).map_err(refused)?;
+    ask.limit = Some(20);
+
+    let Some(answered) = stored::answer(source, texts, &ask)? else { return Ok(None) };
+    let cursor = answered.next_page().map_or("", |(_, cursor)| cursor);
+    Ok(Some(format!("{:?}", answered.answer).replace(cursor, "")))
 }
 
 /// The author's copies, without a cluster.
 struct Copies<'a>(&'a BTreeMap<Hash, Bytes>);
 
-impl Budget for Copies<'_> {}
-
 impl Source for Copies<'_> {
-    type Count = Table;
+    type Result = Table;
     const CACHES_SIZES: bool = false;
 
     fn budget(&self) -> &dyn Budget {
-        self
+        &Unlimited
     }
 
     fn read(&self, blocks: Vec<BlockRef>) -> impl Iterator<Item = ServiceResult<Bytes>> + Send {
         blocks.into_iter().map(|block| Ok(self.0[&block.hash].clone()))
     }
 
-    fn finished_count(&self, _: &Selected) -> Result<Option<Table>, CorpusError> {
-        Ok(None)
+    fn jobs(&self) -> ServiceResult<Vec<Job>> {
+        Ok(Vec::new())
+    }
+
+    fn result(&self, _: &Arc<Job>) -> ServiceResult<Table> {
+        unreachable!("there are no jobs")
     }
 }

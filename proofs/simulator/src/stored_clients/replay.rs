@@ -5,13 +5,12 @@
 
 use super::room::Link;
 use bytes::Bytes;
+use corpus::{Budget, Unlimited};
 use node::api::{ErrorCode, Reply, Request};
-use node::state_machine::{BlockRef, Document};
-use questions::Budget;
-use questions::survey::{Order, Take};
-use std::sync::{Mutex, MutexGuard};
-use stored::survey::{Asker, survey};
-use stored::{Cluster as _, CorpusError, Selected, ServiceResult, Source, request_error, table_of};
+use node::state_machine::{BlockRef, Job};
+use std::sync::{Arc, Mutex, MutexGuard};
+use stored::survey::Asker;
+use stored::{Cluster as _, ServiceResult, Source, request_error, table_of};
 use words::Table;
 
 #[derive(Default)]
@@ -65,20 +64,22 @@ impl Replay<'_> {
     }
 }
 
-impl Budget for Replay<'_> {}
-
 impl Asker for Replay<'_> {
     fn ask(&self, survey: Request, _: usize) -> ServiceResult<Reply> {
         self.call(survey)
     }
+
+    fn has_other_machines(&self) -> bool {
+        true
+    }
 }
 
 impl Source for Replay<'_> {
-    type Count = Table;
+    type Result = Table;
     const CACHES_SIZES: bool = false;
 
     fn budget(&self) -> &dyn Budget {
-        self
+        &Unlimited
     }
 
     /// All blocks are requested at once, so that a scan takes only one replay.
@@ -86,12 +87,16 @@ impl Source for Replay<'_> {
         blocks.into_iter().map(|block| self.block(block)).collect::<Vec<_>>().into_iter()
     }
 
-    fn survey(&self, texts: &[Document], order: &Order, take: Take<'_>) -> Result<bool, CorpusError> {
-        Ok(survey(self, texts, order, take)?)
+    fn asker(&self) -> Option<&dyn Asker> {
+        Some(self)
     }
 
-    fn finished_count(&self, texts: &Selected) -> Result<Option<Table>, CorpusError> {
-        let Some(job) = &texts.job else { return Ok(None) };
-        Ok(Some(table_of(job, |block| self.block(block))?))
+    fn jobs(&self) -> ServiceResult<Vec<Job>> {
+        let Reply::Jobs(jobs) = self.call(Request::ListJobs)? else { unreachable!("another reply") };
+        Ok(jobs)
+    }
+
+    fn result(&self, job: &Arc<Job>) -> ServiceResult<Table> {
+        table_of(job, |block| self.block(block))
     }
 }

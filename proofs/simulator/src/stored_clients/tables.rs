@@ -11,6 +11,7 @@ use base::time::Duration;
 use catalogue::Rights;
 use node::api::{ErrorCode, Reply, Request};
 use node::state_machine::{JobKind, JobOptions, JobResult, JobState};
+use rows::RowSet;
 use rows::Values;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -119,12 +120,7 @@ impl Client {
                 let lines = [&rows[..], &self.withdrawn_lines(file, &seen.content)].concat();
                 let import =
                     async |link| files::import(link, self.cache.clone(), file.table(new_id), &lines).await;
-                let ids = self.persist(import).await?.rows;
-                if ids.len() != rows.len() {
-                    return Err(format!("an import of {} rows has reported {}", rows.len(), ids.len()));
-                }
-                let mut model = self.model.borrow_mut();
-                rows.iter().zip(ids).try_for_each(|(row, (id, _))| model.check_id(*row, id))?;
+                self.persist(import).await?;
             } else {
                 self.persist(async |link| self.edit(&link, table, &seen.ids, &change).await).await?;
             }
@@ -300,39 +296,47 @@ impl Client {
             // Nothing keeps a job from reading a row that has just gone to the trash.
             let by_ids = file != File::Diary && rng.below(2) == 0;
             let rows: Vec<Version> = seen.content.listed().filter(|_| by_ids && rng.below(3) > 0).collect();
-            let documents =
-                if rows.is_empty() { vec![table] } else { rows.iter().map(|row| seen.ids[row]).collect() };
+            let ids: Vec<DocumentId> = rows.iter().map(|row| seen.ids[row]).collect();
+            let (named, left_out) =
+                if rows.len().is_multiple_of(2) { (&rows[..], &[][..]) } else { (&[][..], &rows[..]) };
+            let documents = if named.is_empty() { vec![table] } else { ids.clone() };
 
             let link = self.room.connect().await;
             let run = async {
-                let submit = Request::SubmitJob { job: None, documents, options, kind: JobKind::Words };
+                let submit = Request::SubmitJob {
+                    job: None,
+                    documents,
+                    options,
+                    kind: JobKind::Words,
+                    left_out: Vec::from_iter((!left_out.is_empty()).then(|| RowSet::new(table, &ids))),
+                };
                 let Reply::Job(job) = link.send(submit).await? else {
                     panic!("a job is answered with itself")
                 };
                 link.send(Request::AwaitJob { job: job.id }).await
             };
             if let Some(Reply::Job(job)) = tolerate(run.await)? {
-                self.check_job(&promises, file, &rows, &job.state)?;
+                self.check_job(&promises, file, [named, left_out], &job.state)?;
             }
         }
         Ok(())
     }
 
-    /// Without `rows`, the job is about the whole table.
+    /// Without `rows`, the job is about the table, apart from the rows that are `left_out`.
     fn check_job(
         &self,
         promises: &Promises,
         file: File,
-        rows: &[Version],
+        [rows, left_out]: [&[Version]; 2],
         job: &JobState,
     ) -> Result<(), String> {
         let mut model = self.model.borrow_mut();
         let states = model.states_since(promises, file);
         let is_right = match job {
             JobState::Done(_) if rows.is_empty() && model.has_revived_since(promises, file) => return Ok(()),
-            JobState::Done(result) if rows.is_empty() => {
-                states.iter().any(|state| is_count_of(result, state.counted()))
-            }
+            JobState::Done(result) if rows.is_empty() => states
+                .iter()
+                .any(|state| is_count_of(result, state.counted().filter(|row| !left_out.contains(row)))),
             JobState::Done(result) => {
                 let sizes = rows.iter().map(|row| row.text().len() as u64);
                 is_count_of(result, rows.iter().copied())

@@ -117,7 +117,9 @@ fn reviews(cluster: &impl Cluster) -> NewTable {
 /// Returns the ids of the table and of its rows.
 async fn import(cluster: &impl Cluster, rows: &[Version]) -> (DocumentId, Vec<DocumentId>) {
     let imported = files::import(cluster.clone(), Arc::default(), reviews(cluster), rows).await.unwrap();
-    (imported.table, imported.rows.into_iter().map(|(id, _)| id).collect())
+    let tables = Catalogue::read(cluster, &Arc::default()).await.unwrap().tables;
+    let seen = Seen::of(&tables.rows.tables()[tables.position(imported.table).unwrap()].table).unwrap();
+    (imported.table, rows.iter().filter_map(|row| seen.ids.get(row).copied()).collect())
 }
 
 async fn catalogue(link: &Link) -> Catalogue {
@@ -307,7 +309,8 @@ fn an_import_that_the_same_file_overtakes_stores_no_row_again() {
         let (_, ids) = import(&link, &rows).await;
 
         let repeated = files::read(slow, &rows).await.unwrap();
-        assert_eq!(repeated.rows, [(ids[0], true), (ids[1], true)]);
+        assert!(repeated.is_unchanged);
+        assert_eq!(import(&link, &rows).await.1, ids);
         assert_eq!(counted(&link).await, rows);
     });
 }
@@ -320,7 +323,13 @@ fn a_count_that_lacks_a_revived_version_is_not_kept() {
         delete(&link, ids[0]).await;
 
         let options = JobOptions { mode: Mode::Whitespace, top: 1, verify: 1 };
-        let submit = Request::SubmitJob { job: None, documents: vec![table], options, kind: JobKind::Words };
+        let submit = Request::SubmitJob {
+            job: None,
+            documents: vec![table],
+            options,
+            kind: JobKind::Words,
+            left_out: Vec::new(),
+        };
         let Ok(Reply::Job(job)) = link.send(submit).await else { panic!("no job") };
         link.send(Request::AwaitJob { job: job.id }).await.unwrap();
         tidy(&link).await;

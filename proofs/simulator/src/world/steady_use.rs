@@ -72,7 +72,13 @@ impl World {
             let documents = all.into_iter().collect();
             self.await_reply(
                 at,
-                Request::SubmitJob { job: Some(job), documents, options, kind: JobKind::Words },
+                Request::SubmitJob {
+                    job: Some(job),
+                    documents,
+                    options,
+                    kind: JobKind::Words,
+                    left_out: Vec::new(),
+                },
             )?;
             self.await_reply(at, Request::AwaitJob { job })?;
             self.await_reply(at, Request::DeleteDocument { document })?;

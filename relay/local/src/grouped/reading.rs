@@ -6,14 +6,14 @@ use crate::{Error, Files, Input, Refused, Text, document_names};
 use base::ids::DocumentId;
 use base::time::Time;
 use bytes::Bytes;
-use questions::row_groups::SourceTable;
+use corpus::storage::SourceTable;
 use rows::{GroupRecord, Table};
 use texts::{Extraction, ReadEvent, Refusal, RowGroup, Share, Workers};
 
 #[derive(Default)]
 pub struct Read {
     /// Those that are not tables.
-    pub texts: Vec<Text<Vec<u8>>>,
+    pub texts: Vec<Text<Bytes>>,
     pub tables: Vec<SourceTable>,
     /// The encoded texts of the groups of all tables.
     pub groups: Vec<Bytes>,
@@ -51,7 +51,7 @@ pub fn read(files: &Files) -> Result<Read, Error> {
             let name = without_shared_folders(&path, input, &short).to_owned();
             let fields = files.note_and_describe(input, &path, about);
             if groups.is_empty() {
-                read.texts.push(Text { path, name, fields, value: text });
+                read.texts.push(Text { path, name, fields, value: text.into() });
                 continue;
             }
 

@@ -6,7 +6,6 @@ use api::{
     MissingChunks, ProgressView, RefusedFile, RoundState, Stage, StateView, Ttl, ValueView, WhyDeleted,
     WorkerView,
 };
-use base::limits;
 use node::api::{IncompleteView, KeyView};
 use node::state_machine::{Deletion, Document, Job, JobState, KeyEvent, KeyHappened};
 use node::wire::peer::{self, JobProgress, WorkerProgress};
@@ -34,10 +33,8 @@ pub fn added_file(file: &StoredFile, catalogue: &Catalogue) -> Option<AddedFile>
         unchanged: *is_unchanged,
     };
     let mut documents: Vec<AddedDocument> = file.texts.iter().map(added).collect();
-    let are_listed =
-        file.tables.iter().map(|(_, table)| table.rows.len()).sum::<usize>() <= limits::DOCUMENTS_MAX;
     for (position, table) in file.tables.iter().rev() {
-        documents.splice(position..position, added_rows(table, catalogue, are_listed));
+        documents.splice(position..position, added_table(table, catalogue));
     }
     let (first, refused) = (documents.first()?.clone(), refused_files(file));
     if documents.len() == 1 && refused.is_empty() {
@@ -46,18 +43,9 @@ pub fn added_file(file: &StoredFile, catalogue: &Catalogue) -> Option<AddedFile>
     Some(AddedFile { first, documents, refused, versions: file.versions.clone(), trashed: file.trashed })
 }
 
-fn added_rows(table: &Imported, catalogue: &Catalogue, are_listed: bool) -> Vec<AddedDocument> {
-    let whole = [(table.table, table.is_unchanged)];
-    let ids = if are_listed && !table.rows.is_empty() { table.rows.as_slice() } else { &whole };
-    let added = |&(id, unchanged): &(_, bool)| {
-        Some(AddedDocument { document: catalogue.view_in_tables(id)?, notes: Vec::new(), unchanged })
-    };
-
-    let mut rows: Vec<AddedDocument> = ids.iter().filter_map(added).collect();
-    if let Some(first) = rows.first_mut() {
-        first.notes.clone_from(&table.notes);
-    }
-    rows
+fn added_table(table: &Imported, catalogue: &Catalogue) -> Option<AddedDocument> {
+    let document = catalogue.view_in_tables(table.table)?;
+    Some(AddedDocument { document, notes: table.notes.clone(), unchanged: table.is_unchanged })
 }
 
 pub fn refused_files(archive: &StoredFile) -> Vec<RefusedFile> {

@@ -1,8 +1,8 @@
 //! Keeps what questions have built, and drops the least recently used first.
 
 use base::ids::Hash;
+use corpus::Cached;
 use parking_lot::Mutex;
-use questions::Cached;
 use std::collections::VecDeque;
 use std::sync::Arc;
 

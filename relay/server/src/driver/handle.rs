@@ -3,7 +3,7 @@
 use super::data_directory::remedy;
 use super::disk::DiskMeter;
 use super::runner::Command;
-use crate::service::{CatalogueCache, DamagedResults, request_error};
+use crate::service::{CatalogueCache, DamagedResults, Hold, request_error};
 use base::histogram::Histogram;
 use base::ids::{NodeId, RoomName};
 use base::limits;
@@ -61,6 +61,8 @@ pub struct NodeHandle {
     pub(super) client: Option<Author>,
     /// The calls of [`crate::service`] return only the texts, jobs and keys that this client sees.
     pub(super) sight: Sight,
+    /// The blocks of a snapshot that this handle reads, although they may have been deleted.
+    pub(crate) hold: Option<Arc<Hold>>,
     /// Keeps the node's room awake.
     pub(super) _lease: Option<Arc<dyn Any + Send + Sync>>,
 }
@@ -321,6 +323,7 @@ impl NodeHandle {
             end,
             client: None,
             sight: Sight::Manager,
+            hold: None,
             _lease: None,
         }
     }

@@ -144,6 +144,7 @@ impl Runner {
             end,
             client: None,
             sight: Sight::Manager,
+            hold: None,
             _lease: None,
         };
         let runner = Runner {

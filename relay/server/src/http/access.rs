@@ -51,6 +51,7 @@ impl Deref for Scope {
 }
 
 /// An authorised request, with the node that serves it.
+#[derive(Clone)]
 pub struct Access {
     /// It has only the texts, jobs and keys that this link sees.
     pub node: NodeHandle,
@@ -167,8 +168,14 @@ impl Access {
     }
 
     pub fn check_analysis(&self, reveals_order: bool) -> ApiResult<()> {
-        let message = "this view-only link cannot use parts of texts, regular expressions or lists of lemmas or frequencies";
+        let message = "this view-only link cannot use phrases, parts of texts, regular expressions or lists of lemmas or frequencies";
         if reveals_order && !self.may_read() { Err(view_only(message)) } else { Ok(()) }
+    }
+
+    /// A search can select a single row, whose words a view-only link must not see apart from the others.
+    pub fn check_mentioning(&self, search: Option<&str>) -> ApiResult<()> {
+        let message = "this view-only link cannot select texts by a search";
+        if search.is_some() && !self.may_read() { Err(view_only(message)) } else { Ok(()) }
     }
 
     pub fn check_table(&self, job: &Job) -> ApiResult<()> {

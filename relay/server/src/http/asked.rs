@@ -4,14 +4,11 @@ use super::error::{ApiError, ApiResult};
 use super::query::Query;
 use super::{Shared, keep_alive};
 use crate::long_work;
-use crate::service::CorpusError;
-use axum::Json;
 use axum::extract::FromRequestParts;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use questions::{Analysis, Ask, Common, Subject};
-use serde::Serialize;
 use utoipa::IntoParams;
 use utoipa::openapi::path::Parameter;
 
@@ -26,8 +23,7 @@ impl<Q: Subject + Send> FromRequestParts<Shared> for Asked<Q> {
         let Query(question) = Query::from_request_parts(parts, scope).await?;
         let Query(analysis) = Query::from_request_parts(parts, scope).await?;
 
-        // A question without these options may have its own of the same names.
-        let analysis = if Q::SIGNATURE.analysis.is_empty() { Analysis::default() } else { analysis };
+        let analysis = Analysis::for_signature(analysis, Q::SIGNATURE);
         Ok(Asked(Ask::new(question, common, analysis, local::stop_words)?))
     }
 }
@@ -47,21 +43,15 @@ pub fn parameters<Q: Subject>(first: &[&str], own: Vec<Parameter>) -> Vec<Parame
     all
 }
 
-/// Sends the result as JSON, and keeps the connection alive until then.
-pub async fn respond<T: Serialize>(work: impl Future<Output = ApiResult<T>> + Send + 'static) -> Response {
+/// Keeps the connection alive until the response is there.
+pub async fn respond(work: impl Future<Output = ApiResult<Response>> + Send + 'static) -> Response {
     // A long answer continues in the response's body, after the route has returned.
-    let work = long_work::run_async(async { Ok(Json(work.await?).into_response()) });
+    let work = long_work::run_async(work);
     keep_alive::answer(StatusCode::OK, |_no_body| work).await
-}
-
-impl From<CorpusError> for ApiError {
-    fn from(error: CorpusError) -> ApiError {
-        error.0.into()
-    }
 }
 
 impl From<questions::Error> for ApiError {
     fn from(error: questions::Error) -> ApiError {
-        CorpusError::from(error).into()
+        stored::refused(error).into()
     }
 }

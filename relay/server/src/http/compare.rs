@@ -3,27 +3,28 @@
 use super::access::Access;
 use super::asked::{Asked, parameters, respond};
 use super::error::{ApiError, ApiResult};
+use super::inquiry::{self, Inquiry};
 use super::jobs::check_top;
 use super::query::Query;
 use crate::budget::Queue;
-use crate::service::{Attempts, Blocking, Pair, Selected, StoredCorpus, StoredCount};
-use api::code;
-use axum::response::Response;
-use questions::keywords::{Compare, Compared, Reference};
-use questions::{Answered, Ask, in_memory};
+use crate::service::{Admitted, Blocking, ServiceResult, Snapshot};
+use axum::Json;
+use axum::response::{IntoResponse as _, Response};
+use questions::Ask;
+use questions::keywords::{Compare, Compared};
 use serde::Deserialize;
-use stored::StoredList;
-use stored::sides::{Counted, Side};
+use stored::sides::{Other, Side};
+use stored::{Source as _, StoredList, Wanted};
 use utoipa::IntoParams;
 use utoipa::openapi::path::{Parameter, ParameterIn};
-use words::{Mode, Table};
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Sides {
     /// The target corpus: ids, names or conditions, separated by commas, or the id of a finished job, whose word rules then apply
     a: String,
-    /// The reference corpus, in the same form. By default the other texts that have the fields by which `a` is selected
+    /// The reference corpus, in the same form. By default the other texts that have the fields by which `a` is selected, or those
+    /// without a hit of `mentioning` if `a` is all texts
     #[serde(default)]
     b: String,
     /// Number of words for each side
@@ -55,23 +56,15 @@ impl IntoParams for AllParameters {
     params(AllParameters),
     responses(
         (status = 200, body = Compared),
-        (status = 409, description = "`conflict`: a job is still running, or a count is needed and the link is view-only"),
+        (status = 409, description = "`conflict`: a job is still running, or a count is needed and the link is view-only; `job_cancelled`"),
+        (status = 422, description = "`job_failed`"),
     ),
 )]
 pub async fn compare(access: Access, Asked(ask): Asked<Compare>, Query(sides): Query<Sides>) -> Response {
-    let work = async move {
-        let mut attempts = Attempts::begin(&access.node).await?;
-        loop {
-            match answer(&access, ask.clone(), &sides).await {
-                Err(error) if error.code() == code::NOT_FOUND && attempts.is_worth_another().await => {}
-                outcome => return outcome,
-            }
-        }
-    };
-    respond(work).await
+    respond(answer(access, ask, sides)).await
 }
 
-async fn answer(access: &Access, mut ask: Ask<Compare>, sides: &Sides) -> ApiResult<Answered<Compared>> {
+async fn answer(access: Access, mut ask: Ask<Compare>, sides: Sides) -> ApiResult<Response> {
     ask.limit = Some(sides.top.into());
     ask.view_only = !access.may_read();
     let mode = access.node.word_rules(ask.common.mode).await?;
@@ -81,6 +74,9 @@ async fn answer(access: &Access, mut ask: Ask<Compare>, sides: &Sides) -> ApiRes
     // Report mistakes before anything is counted.
     check_top(sides.top)?;
     access.check_analysis(sides.reference_list.is_some() || analysis.reveals_order())?;
+    access.check_mentioning(ask.common.mentioning.as_deref())?;
+    access.check_passages(mode.needs_spaces())?;
+    ask.common.check_selection(mode)?;
     analysis.check(mode)?;
     if let Some(which) = &analysis.lemmas {
         access.node.word_list(which).await?;
@@ -95,67 +91,34 @@ async fn answer(access: &Access, mut ask: Ask<Compare>, sides: &Sides) -> ApiRes
         }
     };
 
-    // With a list, only one side needs a count.
-    let b = if list.is_some() { &sides.a } else { &sides.b };
-    let may_count = access.may_count(mode).await;
-    let (pair, warnings) = access.node.pair([&sides.a, b], mode, may_count).await?;
-    let mut answer = compare_pair(access, ask, pair, list).await?;
-    answer.warn(warnings);
-    Ok(answer)
+    let wanted = Wanted { which: sides.a, ..Wanted::new(&ask.common, analysis.length()) };
+    let comparing = Comparing { ask, wanted, other: sides.b, list };
+    let admitted = Admitted::wait(access.node.clone(), Queue::Questions).await;
+    inquiry::answer(access, Box::new(comparing), admitted).await
 }
 
-async fn compare_pair(
-    access: &Access,
-    mut ask: Ask<Compare>,
-    pair: Pair,
+struct Comparing {
+    ask: Ask<Compare>,
+    wanted: Wanted,
+    other: String,
     list: Option<StoredList>,
-) -> ApiResult<Answered<Compared>> {
-    let [(name, target), (other_name, other)] = match pair {
-        Pair::Jobs(jobs) => jobs,
-        Pair::Uncounted(sides, mode) => {
-            access.check_passages(mode.needs_spaces())?;
-            let compare = move |cluster: Blocking| compare_with_rows(&cluster, ask, sides, mode, list);
-            return Blocking::run(access.node.clone(), Queue::Questions, compare).await;
-        }
-    };
-    if list.is_some() && target.kind.sequence().is_some() {
-        let message = "a reference list has single words, and this count has phrases";
-        return Err(ApiError::bad_request(message).hint("compare two counts"));
+}
+
+impl Inquiry for Comparing {
+    type Texts = Side;
+
+    fn select(&self, cluster: &Blocking) -> ServiceResult<Snapshot<Side>> {
+        let other = Other::new(&self.other, self.list.is_some());
+        cluster
+            .snapshot(|catalogue, find_job| catalogue.sides(&self.wanted, other, find_job, cluster.budget()))
     }
-    access.check_table(&target)?;
-    access.check_table(&other)?;
 
-    let compare = move |cluster: Blocking| {
-        cluster.load_lemmas(&mut ask)?;
-        let reference = match list {
-            Some(list) => (list.name().to_owned(), Reference::List(cluster.read_list(&list)?)),
-            None => (other_name, Reference::Count(StoredCount::new(&cluster, other)?)),
+    fn respond(&mut self, cluster: &Blocking, sides: &mut [Side]) -> ServiceResult<Option<Response>> {
+        cluster.load_lemmas(&mut self.ask)?;
+        let list = match &self.list {
+            Some(list) => Some((list.name().to_owned(), cluster.read_list(list)?)),
+            None => None,
         };
-        Ok(ask.compare((name, StoredCount::new(&cluster, target)?), reference, Some(cluster.budget()))?)
-    };
-    Blocking::run(access.node.clone(), Queue::Questions, compare).await
-}
-
-fn compare_with_rows(
-    cluster: &Blocking,
-    mut ask: Ask<Compare>,
-    [target, other]: [Side; 2],
-    mode: Mode,
-    list: Option<StoredList>,
-) -> ApiResult<Answered<Compared>> {
-    let count = |side: Counted| -> ApiResult<Table> {
-        let texts = match side {
-            Counted::Job(job) => return Ok(in_memory(&StoredCount::new(cluster, job)?, cluster.budget())?),
-            Counted::Texts(texts) => Selected::of(texts, mode),
-            Counted::Rows(texts) => Selected { mode, ..*texts },
-        };
-        Ok(StoredCorpus::new(cluster.clone(), texts).answer(StoredCorpus::count)?)
-    };
-
-    cluster.load_lemmas(&mut ask)?;
-    let reference = match list {
-        Some(list) => (list.name().to_owned(), Reference::List(cluster.read_list(&list)?)),
-        None => (other.name, Reference::Count(count(other.counted)?)),
-    };
-    Ok(ask.compare((target.name, count(target.counted)?), reference, Some(cluster.budget()))?)
+        Ok(stored::compare(cluster, sides, &self.ask, list)?.map(|answer| Json(answer).into_response()))
+    }
 }

@@ -10,7 +10,7 @@ use super::keep_alive;
 use super::query::Query;
 use crate::api::{CountedFile, Options, view};
 use crate::driver::NodeHandle;
-use crate::service::{NewFile, deleted_result, report};
+use crate::service::{NewFile, report, result_of};
 use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
@@ -126,21 +126,26 @@ async fn counted(
     // So may a client that gets the job's id in an error.
     awaited.ended |= found.as_ref().map_or_else(is_down, |_| true);
     let job = found.map_err(|error| still_there(submitted.id, error))?;
-    match &job.state {
-        JobState::Done(result) => {
-            let report = report(node, &job, result, top).await;
-            report.map(|report| CountedFile { report, refused }).map_err(|error| still_there(job.id, error))
-        }
+    if let Some(error) = unfinished(&job.state) {
+        return Err(error);
+    }
+
+    let report = report(node, &job, result_of(&job)?, top).await;
+    report.map(|report| CountedFile { report, refused }).map_err(|error| still_there(job.id, error))
+}
+
+/// The error for a job that has failed or was cancelled.
+pub fn unfinished(state: &JobState) -> Option<ApiError> {
+    match state {
         JobState::Failed { reason, .. } => {
-            Err(ApiError::new(StatusCode::UNPROCESSABLE_ENTITY, "job_failed", reason.clone())
-                .hint("the text is stored for a day: see GET documents"))
+            let error = ApiError::new(StatusCode::UNPROCESSABLE_ENTITY, "job_failed", reason.clone());
+            Some(error.hint("GET documents shows the texts that are stored, and any that have lost parts"))
         }
-        JobState::Cancelled { .. } => {
-            Err(ApiError::new(StatusCode::CONFLICT, "job_cancelled", "the job was cancelled")
-                .hint("count it again"))
-        }
-        JobState::Deleted(deleted) => Err(deleted_result(deleted).into()),
-        JobState::Running => Err(ApiError::defect("a job was awaited that still runs")),
+        JobState::Cancelled { .. } => Some(
+            ApiError::new(StatusCode::CONFLICT, "job_cancelled", "the job was cancelled")
+                .hint("count it again"),
+        ),
+        JobState::Running | JobState::Done(_) | JobState::Deleted(_) => None,
     }
 }
 

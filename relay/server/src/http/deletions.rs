@@ -17,7 +17,6 @@ use node::state_machine::Document;
     request_body = Deletion,
     responses(
         (status = 200, body = Deleted),
-        (status = 409, description = "`conflict`: a running job is counting one of the texts"),
     ),
 )]
 pub async fn delete(

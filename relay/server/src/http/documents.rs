@@ -111,7 +111,7 @@ pub struct ListParameters {
     #[param(default = false)]
     #[serde(default)]
     strict: bool,
-    /// Let a table stand for its rows if all of them are selected. It does so in any case if there are more than 100,000 texts
+    /// With `offset` or `limit`: let a table stand for its rows if all of them are selected, as it does without those
     #[param(default = false)]
     #[serde(default)]
     tables: bool,
@@ -445,13 +445,13 @@ pub struct RemoveParameters {
 
 /// Delete a text
 ///
-/// Its earlier versions go too, also from the trash. So do the results of the jobs that counted it, unless `keep_results` is set.
+/// Its earlier versions go too, also from the trash. So do the results of the jobs that counted it, unless `keep_results` is set. Running
+/// jobs of it are cancelled.
 #[utoipa::path(
     delete, path = "/documents/{document}", tag = "texts", operation_id = "delete_document",
     params(("document" = DocumentId, Path, description = "The text's id"), RemoveParameters),
     responses(
         (status = 204, description = "Deleted"),
-        (status = 409, description = "`conflict`: a running job is counting the text. A count that a question has started is cancelled instead."),
     ),
 )]
 pub async fn remove(
@@ -510,7 +510,7 @@ async fn with_labels(node: NodeHandle, id: DocumentId, range: ByteRange) -> ApiR
 pub async fn content_of(node: NodeHandle, document: DocumentId, range: ByteRange) -> ApiResult<Response> {
     let document = match node.document(document).await {
         Ok(table) if table.is_table() => {
-            let hint = "read its rows, which GET documents lists, or download the room";
+            let hint = "read its rows, which GET rows lists, or download the room";
             return Err(ApiError::bad_request("a table has no text of its own").hint(hint));
         }
         Err(error) if error.code == ErrorCode::NotFound => {

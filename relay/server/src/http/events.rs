@@ -5,7 +5,6 @@ use super::description::Binary;
 use super::error::ApiResult;
 use super::event_schemas::{ClusterEvent, Forgotten, JobEvent, Removed};
 use super::query::NoParameters;
-use super::row_events::RowEvents;
 use super::{Shared, cluster};
 use crate::api::view;
 use crate::driver::NodeHandle;
@@ -136,10 +135,9 @@ pub async fn of_cluster(
     let mut check = interval(RELAY_CHECK_INTERVAL);
     check.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let seen = SeenEvents::of_changes(access.node.clone()).await;
-    let rows = RowEvents::new(access.node.clone()).await;
     let unsent = VecDeque::new();
     let mut watch =
-        ClusterWatch { access, state, events, seen, rows, unsent, check, relays: Vec::new(), rooms: None };
+        ClusterWatch { access, state, events, seen, unsent, check, relays: Vec::new(), rooms: None };
     let first = stream::iter([Ok(watch.cluster_event(first).await)]);
     Ok(Sse::new(first.chain(stream::unfold(watch, ClusterWatch::next))).keep_alive(KeepAlive::default()))
 }
@@ -152,7 +150,6 @@ struct ClusterWatch {
     state: Shared,
     events: Receiver<Event>,
     seen: SeenEvents,
-    rows: RowEvents,
     unsent: VecDeque<Event>,
     check: Interval,
     /// The relays in the latest `cluster` event, with their states and numbers of members.
@@ -176,9 +173,7 @@ impl ClusterWatch {
             let view = tokio::select! {
                 event = next_event(&self.access.node, &mut self.events) => match event {
                     Ok(event) => {
-                        for seen in self.seen.translate(event, &self.events).await {
-                            self.unsent.extend(self.rows.translate(seen).await);
-                        }
+                        self.unsent.extend(self.seen.translate(event, &self.events).await);
                         None
                     }
                     // A fresh view of the cluster replaces the missed events.

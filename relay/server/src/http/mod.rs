@@ -27,6 +27,7 @@ pub mod files;
 mod hand_ins;
 mod health;
 mod idempotency;
+mod inquiry;
 mod jobs;
 mod joining;
 pub(crate) mod keep_alive;
@@ -46,10 +47,10 @@ mod revocation;
 mod room_problems;
 mod rooms;
 mod rounds;
-mod row_events;
 mod safety;
 mod schemas;
 mod stop_words;
+mod stored_count;
 mod tables;
 #[cfg(test)]
 mod tests;
@@ -126,7 +127,7 @@ pub fn router(state: AppState) -> Router {
 }
 
 fn described(state: &AppState) -> Described {
-    ask::with_questions(Described::new(state))
+    questions::register_routes(Described::new(state))
         .of_server(routes!(health::live))
         .of_server(routes!(health::ready))
         .of_server_with_secret(routes!(metrics::show))
@@ -148,6 +149,7 @@ fn described(state: &AppState) -> Described {
         .of_room(Manage, routes!(hand_ins::list, hand_ins::add))
         .of_room(Manage, routes!(hand_ins::content))
         .of_room(Contribute, routes!(count::count))
+        .of_room_with_lists(Contribute, routes!(stored_count::count))
         .of_room(Contribute, routes!(preview::preview))
         .of_room_with_lists(View, routes!(documents::list))
         .of_room_with_lists(View, routes!(tables::summary))

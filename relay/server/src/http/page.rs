@@ -183,7 +183,7 @@ fn lab_policy(inline_scripts: &[String]) -> String {
 /// Nothing from other hosts, and no script but the page's own. Sockets and requests may go to any relay.
 fn content_security_policy(inline_scripts: &[String]) -> String {
     format!(
-        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval' {}; worker-src 'self'; connect-src 'self' ws: wss: http: https:; \
+        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval' {}; worker-src 'self'; connect-src 'self' blob: ws: wss: http: https:; \
          style-src 'self' 'unsafe-inline'; img-src 'self' data: blob:; font-src 'self'; manifest-src 'self'; frame-src 'self'; \
          base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
         inline_scripts.join(" ")

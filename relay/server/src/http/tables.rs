@@ -3,13 +3,16 @@
 use super::access::Access;
 use super::error::{ApiError, ApiResult};
 use super::query::Query;
+use crate::budget::Queue;
+use crate::service::Blocking;
 use api::{DocumentList, TableSummary};
 use axum::Json;
 use base::ids::DocumentId;
 use serde::Deserialize;
-use stored::browsing::{Browsing, Summarising};
-use stored::{Catalogue, ServiceResult};
+use stored::browsing::Browsing;
+use stored::{Catalogue, Selected, ServiceResult};
 use utoipa::IntoParams;
+use words::Mode;
 
 const PAGE_ROWS: usize = 100;
 
@@ -21,8 +24,8 @@ pub struct SummaryParameters {
     documents: String,
     /// List the values of this field, or of all fields with `*`
     field: String,
-    /// List all the ids that a job needs to count the selection
-    countable: bool,
+    /// Only the texts that have this word or phrase, as for a question
+    mentioning: Option<String>,
 }
 
 #[derive(Default, Deserialize, IntoParams)]
@@ -45,16 +48,33 @@ pub struct RowParameters {
     /// The number of rows on the page
     #[param(default = 100, minimum = 0, maximum = 1000)]
     limit: Option<u32>,
+    /// Only the texts that have this word or phrase, as for a question
+    mentioning: Option<String>,
 }
 
 /// A pass over millions of rows must not hold up other requests.
 async fn read<T: Send + 'static>(
     access: &Access,
-    read: impl FnOnce(&Catalogue) -> ServiceResult<T> + Send + 'static,
+    which: String,
+    mentioning: Option<String>,
+    read: impl FnOnce(&Catalogue, Selected) -> ServiceResult<T> + Send + 'static,
 ) -> ApiResult<Json<T>> {
-    let catalogue = access.node.catalogue().await?;
-    let outcome = tokio::task::spawn_blocking(move || read(&catalogue)).await;
-    Ok(Json(outcome.map_err(|_| ApiError::defect("reading the tables has failed"))??))
+    access.check_mentioning(mentioning.as_deref())?;
+    let Some(search) = mentioning else {
+        let catalogue = access.node.catalogue().await?;
+        let work = move || read(&catalogue, catalogue.browsed(&which, Mode::default())?);
+        let outcome = tokio::task::spawn_blocking(work).await;
+        return Ok(Json(outcome.map_err(|_| ApiError::defect("reading the tables has failed"))??));
+    };
+
+    let mode = access.node.word_rules(None).await?;
+    let work = move |cluster: Blocking| {
+        let mut snapshot = cluster.snapshot(|catalogue, _| Ok(vec![catalogue.browsed(&which, mode)?]))?;
+        let mut texts = snapshot.texts.remove(0);
+        texts.keep_mentioning(&cluster.with_node(&snapshot.node), &search, true)?;
+        read(&snapshot.catalogue, texts)
+    };
+    Ok(Json(Blocking::run(access.node.clone(), Queue::Questions, work).await?))
 }
 
 /// Summarise the selected rows of tables
@@ -69,11 +89,8 @@ pub async fn summary(
     access: Access,
     Query(parameters): Query<SummaryParameters>,
 ) -> ApiResult<Json<TableSummary>> {
-    let SummaryParameters { documents, field, countable } = parameters;
-    read(&access, move |catalogue| {
-        catalogue.summarise(Summarising { which: &documents, field: &field, countable })
-    })
-    .await
+    let SummaryParameters { documents, field, mentioning } = parameters;
+    read(&access, documents, mentioning, move |catalogue, texts| Ok(catalogue.summarise(texts, &field))).await
 }
 
 /// Sort, search and page through the selected texts
@@ -85,19 +102,11 @@ pub async fn summary(
     responses((status = 200, body = DocumentList)),
 )]
 pub async fn rows(access: Access, Query(parameters): Query<RowParameters>) -> ApiResult<Json<DocumentList>> {
-    let RowParameters { documents, search, sort, descending, after, offset, limit } = parameters;
+    let RowParameters { documents, search, sort, descending, after, offset, limit, mentioning } = parameters;
     let offset = offset.unwrap_or(0) as usize;
     let limit = limit.map_or(PAGE_ROWS, |limit| limit as usize);
-    read(&access, move |catalogue| {
-        catalogue.browse(Browsing {
-            which: &documents,
-            search: &search,
-            sort: &sort,
-            descending,
-            after,
-            offset,
-            limit,
-        })
+    read(&access, documents, mentioning, move |catalogue, texts| {
+        catalogue.browse(texts, Browsing { search: &search, sort: &sort, descending, after, offset, limit })
     })
     .await
 }

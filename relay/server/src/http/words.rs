@@ -8,19 +8,21 @@ use super::query::Query;
 use crate::api::WordList;
 use crate::budget::{self, Queue};
 use crate::driver::NodeHandle;
-use crate::service::{Blocking, StoredCount, StoredTable, result_of};
+use crate::service::{Blocking, StoredTable, result_of};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use base::ids::JobId;
 use base::limits;
+use corpus::{Count, Paced};
 use node::state_machine::Job;
 use questions::word_list::{Order, Selected, Selection};
-use questions::{Answered, Ask, Count, Listing, Paced};
+use questions::{Answered, Ask, Listing};
 use serde::Deserialize;
 use std::io;
 use std::sync::Arc;
+use stored::Source as _;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 use utoipa::openapi::path::{Parameter, ParameterIn};
@@ -142,7 +144,7 @@ impl Rows {
 
         let mut rows = self.clone();
         let select = move |cluster: Blocking| {
-            let count = StoredCount::new(&cluster, rows.job.clone())?;
+            let count = cluster.result(&rows.job)?;
             if !rows.ask.groups_forms() {
                 return Ok(rows.first_of(&Paced::new(&count, cluster.budget()), limit)?);
             }
@@ -155,7 +157,7 @@ impl Rows {
         Blocking::run(self.node.clone(), Queue::Listings, select).await
     }
 
-    fn first_of<C: Count>(&self, count: &C, limit: u64) -> Result<Selected, C::Error> {
+    fn first_of(&self, count: &dyn Count, limit: u64) -> Result<Selected, corpus::Error> {
         if self.is_collated(count.totals().unique) {
             self.selection.collated(count, limit as usize)
         } else {

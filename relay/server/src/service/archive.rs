@@ -20,12 +20,14 @@ impl NodeHandle {
             request_error(ErrorCode::Busy, "too many rooms are being downloaded", "try again in a moment")
         };
         let permit = DOWNLOADS.try_acquire().map_err(busy)?;
+        let events = self.events();
         let archive = Archive::read(&self, &*self.catalogue().await?).await?;
+        let node = self.keeping(events, archive.blocks());
         let ((out, mut pieces), runtime) = (mpsc::channel(1), Handle::current());
         tokio::task::spawn_blocking(move || {
             let body = BufWriter::with_capacity(1 << 16, Pipe(&out));
             if let Err(error) =
-                archive.write(|block| runtime.block_on(self.read_block(block)), skips_lost, body)
+                archive.write(|block| runtime.block_on(node.read_block(block)), skips_lost, body)
             {
                 let _disconnected = out.blocking_send(Err(error));
             }

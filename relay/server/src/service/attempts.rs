@@ -1,15 +1,16 @@
-//! A question starts again if it has lost one of its texts, or the stored result that it was reading.
+//! A question starts again if it has lost a text that its [hold](super::hold) could not keep, or a stored result that it needs.
 
 use super::ServiceResult;
 use crate::driver::NodeHandle;
 use base::ids::JobId;
+use node::api::RequestError;
 use node::sight::Sight;
 use node::state_machine::Job;
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
 
 /// Where texts are deleted faster than they can be read, a question fails in the end.
-const ATTEMPTS_MAX: u32 = 20;
+const ATTEMPTS_MAX: u32 = 3;
 
 /// The jobs of whose results a block could not be read. Questions count their texts again.
 #[derive(Debug, Default)]
@@ -18,10 +19,6 @@ pub struct DamagedResults(Mutex<BTreeSet<JobId>>);
 impl DamagedResults {
     pub(super) fn insert(&self, job: JobId) {
         self.0.lock().insert(job);
-    }
-
-    pub(super) fn contains(&self, job: JobId) -> bool {
-        self.0.lock().contains(&job)
     }
 }
 
@@ -43,11 +40,20 @@ impl Attempts {
         Ok(Attempts { node: node.clone(), basis: node.basis().await?, made: 1 })
     }
 
-    /// After something was not found: whether another attempt can end differently.
-    pub async fn is_worth_another(&mut self) -> bool {
-        let Ok(basis) = self.node.basis().await else { return false };
+    /// Takes an error after which another attempt may end differently. Fails if it would not, or if there have been enough.
+    pub async fn retry_after(&mut self, error: RequestError) -> ServiceResult<()> {
+        let Ok(basis) = self.node.basis().await else { return Err(error) };
+        if std::mem::replace(&mut self.basis, basis) == self.basis {
+            return Err(error);
+        }
+
         self.made += 1;
-        std::mem::replace(&mut self.basis, basis) != self.basis && self.made <= ATTEMPTS_MAX
+        if self.made <= ATTEMPTS_MAX {
+            return Ok(());
+        }
+        let message =
+            format!("{}, and the texts have changed during each of {ATTEMPTS_MAX} attempts", error.message);
+        Err(RequestError { message, ..error })
     }
 }
 

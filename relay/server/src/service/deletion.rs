@@ -6,8 +6,8 @@ use crate::long_work;
 use api::Deleted;
 use base::ids::DocumentId;
 use catalogue::{Answer, Query};
-use node::api::{ErrorCode, Request, RequestError};
-use node::state_machine::{Document, Job, JobState};
+use node::api::{Request, RequestError};
+use node::state_machine::Document;
 use rows::RowSet;
 use std::collections::BTreeSet;
 use stored::deletion::Plan;
@@ -53,8 +53,7 @@ impl NodeHandle {
         Ok(self.delete_texts(vec![id], keeps_results).await?)
     }
 
-    /// Deletes texts, tables and rows in one commit. It cancels the counts of them that questions have started, since no client asked
-    /// for those. Any other running job is a conflict.
+    /// Deletes texts, tables and rows in one commit. That cancels the running counts of them.
     pub async fn delete_texts(&self, ids: Vec<DocumentId>, keeps_results: bool) -> ServiceResult<()> {
         self.delete_with_rows(ids, Vec::new(), keeps_results).await
     }
@@ -69,24 +68,6 @@ impl NodeHandle {
             return Ok(());
         }
 
-        let doomed: BTreeSet<DocumentId> =
-            ids.iter().copied().chain(rows.iter().map(|set| set.table)).collect();
-        let request = Request::DeleteTexts { ids, rows, keeps_results };
-        let delete = async || self.request(request.clone()).await.map(drop);
-        let conflict = match delete().await {
-            Err(error) if error.code == ErrorCode::Conflict => error,
-            deleted => return deleted,
-        };
-
-        let is_affected = |text: &DocumentId| doomed.range(rows::rows_of(*text)).next().is_some();
-        let mut jobs = self.all_jobs().await?;
-        jobs.retain(|job| job.state == JobState::Running && job.documents.iter().any(is_affected));
-        if !jobs.iter().all(Job::is_common) {
-            return Err(conflict);
-        }
-        for job in jobs {
-            self.cancel_job(job.id).await?;
-        }
-        delete().await
+        self.request(Request::DeleteTexts { ids, rows, keeps_results }).await.map(drop)
     }
 }

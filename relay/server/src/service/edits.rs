@@ -137,7 +137,7 @@ impl NodeHandle {
         }
         for batch in texts.chunks(BATCH_MAX) {
             let Report { replaced, kept, .. } = self.edit(Edit::MakeCurrent(batch.to_vec()), rights).await?;
-            versions.append(OtherVersions { replaced, kept });
+            versions.append(OtherVersions::of_texts(replaced, kept));
         }
         Ok(versions)
     }

@@ -5,15 +5,15 @@ use crate::driver::NodeHandle;
 use crate::long_work;
 use base::ids::DocumentId;
 use base::paths::last_part;
+use corpus::storage::Standing;
 use node::api::{ErrorCode, Request, RequestError};
 use node::state_machine::{Document, FIELDS_MAX, TextFields, check_fields};
 use questions::fields::{normalised, value_of};
-use questions::row_groups::Standing;
 use rows::rows_of;
 use std::collections::BTreeSet;
 use stored::Catalogue;
 use stored::chosen::{AllFields, refusal, unknown};
-use stored::names::Names;
+use stored::names_of;
 use stored::tables::{EDITED_ROWS_MAX, describe_rows};
 use uploads::tidy;
 
@@ -109,7 +109,7 @@ fn resolve(catalogue: &Catalogue, changes: Vec<(String, TextFields)>) -> Service
     let rows = list.with_ends(&ends.iter().map(String::as_str).collect::<Vec<_>>());
     let rows: Vec<Document> = rows.into_iter().map(|slot| catalogue.tables.document(slot)).collect();
 
-    let names = Names::of(catalogue.texts.iter().chain(&rows));
+    let names = names_of(catalogue.texts.iter().chain(&rows));
     let mut resolved = AllFields::new();
     let mut others = Vec::new();
     let mut originals = BTreeSet::new();
@@ -130,7 +130,7 @@ fn resolve(catalogue: &Catalogue, changes: Vec<(String, TextFields)>) -> Service
     }
     let mut missing = Vec::new();
     for (path, fields) in others {
-        let mut found = names.by_path(path)?;
+        let mut found = names.by_path(path).map_err(stored::refused)?;
         // Skips texts that another entry has matched.
         found.retain(|text| !resolved.contains_key(&text.id));
         if found.is_empty() {

@@ -11,6 +11,7 @@ use base::limits;
 use bytes::Bytes;
 use catalogue::identity::Doubt;
 use catalogue::{Answer, BATCH_MAX, Edit, Query, Report};
+use corpus::selection::some_of;
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
@@ -18,7 +19,6 @@ use node::state_machine::{Document, TextFields};
 use std::pin::{Pin, pin};
 use std::sync::OnceLock;
 use std::task::Poll;
-use stored::names::some_of;
 use stored::tables::Imported;
 use tokio::sync::{Semaphore, mpsc};
 use uploads::{Extracted, Part, Parts, Placed, Placing, Target, Unplaced};
@@ -124,7 +124,7 @@ impl StoredFile {
         self.texts.push(text);
         self.trashed += report.trashed;
         if let Some(versions) = &mut self.versions {
-            versions.append(OtherVersions { replaced: report.replaced, kept: report.kept });
+            versions.append(OtherVersions::of_texts(report.replaced, report.kept));
         }
     }
 }

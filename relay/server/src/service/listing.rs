@@ -1,28 +1,23 @@
 //! A copy of the list of texts that requests share. In a large room, making one costs more than most questions.
 
+use super::snapshots::Continuations;
 use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
 use crate::long_work;
 use api::DocumentView;
-use base::ids::JobId;
 use node::api::{Reply, Request};
 use node::sight::Sight;
 use node::state_machine::Document;
 use parking_lot::Mutex;
-use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 use stored::Catalogue;
 use stored::tables::ColumnCache;
 use stored::views::described;
 use tokio::time::Instant;
-use words::Mode;
 
 /// A room that nobody queries should not hold its list twice, nor the columns of its tables.
 const KEPT_FOR: Duration = Duration::from_secs(60);
-
-/// The selections whose word lists can be continued.
-const SELECTIONS_MAX: usize = 64;
 
 #[derive(Debug, Default)]
 pub struct CatalogueCache {
@@ -32,8 +27,7 @@ pub struct CatalogueCache {
     used_at: Mutex<Option<Instant>>,
     /// Requests that arrive together read the columns once.
     reading: tokio::sync::Mutex<()>,
-    /// By their [keys](stored::Selected::key), the latest last.
-    selections: Mutex<VecDeque<(JobId, String, Mode)>>,
+    pub continuations: Arc<Continuations>,
 }
 
 impl CatalogueCache {
@@ -63,23 +57,6 @@ impl CatalogueCache {
                 }
             }
         });
-    }
-
-    pub fn note_selection(&self, key: JobId, which: &str, mode: Mode) {
-        let mut selections = self.selections.lock();
-        selections.retain(|(known, ..)| *known != key);
-        if selections.len() == SELECTIONS_MAX {
-            selections.pop_front();
-        }
-        selections.push_back((key, which.to_owned(), mode));
-    }
-
-    pub fn selection(&self, key: JobId) -> Option<(String, Mode)> {
-        self.selections
-            .lock()
-            .iter()
-            .find(|(known, ..)| *known == key)
-            .map(|(_, which, mode)| (which.clone(), *mode))
     }
 }
 

@@ -1,16 +1,41 @@
-//! Builds the report of a finished job.
+//! Builds the report of a count.
 
 use super::table::StoredTable;
-use super::{ServiceResult, if_found};
+use super::{ServiceResult, if_found, result_of};
 use crate::driver::NodeHandle;
 use crate::long_work;
+use bytes::Bytes;
+use corpus::storage::{Slot, Standing};
 use futures_util::future::{FutureExt as _, try_join_all};
 use node::state_machine::{Document, Job, JobResult, WorkerShare};
-use questions::row_groups::Slot;
 use rows::Texts;
+use stored::Selected;
+use stored::tables::Tables;
 use words::{
-    Chunker, CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, Summary, SummaryWord,
+    CharacterCounts, Chunker, CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, Summary,
+    SummaryWord,
 };
+
+/// A text, a row or a table of a count.
+#[derive(Default)]
+struct Counted {
+    /// `None` if it was deleted.
+    name: Option<String>,
+    words_by_space: Option<u64>,
+    characters: Option<CharacterCounts>,
+}
+
+impl Counted {
+    /// The lengths of rows are not stored, and those of a table depend on its rows. They are [measured](measure) later.
+    fn of(document: &Document) -> Counted {
+        let origin = document.origin.as_ref().filter(|_| !document.is_table());
+        Counted {
+            name: Some(document.name.clone()),
+            words_by_space: origin.and_then(|origin| origin.words_by_space),
+            characters: origin.and_then(|origin| origin.characters),
+        }
+    }
+}
 
 /// The report of a job and its result, with the `top` most frequent words. Words that the summary shows only in part
 /// are looked up in the table, and so is a `top` that is longer than the summary's.
@@ -20,76 +45,138 @@ pub async fn report(
     result: &JobResult,
     top: u32,
 ) -> ServiceResult<CountReport> {
-    let JobResult { summary, workers, micros, .. } = result;
-    let table = StoredTable::new(node, result);
     let ids = job.documents.iter().map(ToString::to_string).collect();
-    let documents = documents(node, job).await?;
-    let Words { top, max, min } = words(&table, summary, top as usize).await?;
-    let origins =
-        documents.iter().map(|document| document.as_ref()?.origin.as_ref().filter(|_| job.reports_lengths()));
+    let Words { top, max, min } =
+        words(&StoredTable::new(node, result), &result.summary, top as usize).await?;
     let report = CountReport {
-        job: Some(job.id),
-        verify: job.options.verified(),
         max: max.as_ref().map(ReportWord::from),
         min: min.as_ref().map(ReportWord::from),
-        seconds: *micros as f64 / 1e6,
-        workers: workers.iter().map(worker).collect(),
-        total_by_space: origins.clone().map(|origin| origin?.words_by_space).sum(),
-        per_document: per_document(job, &documents, result),
-        ..CountReport::new(job.options.mode, ids, summary, Some(&top)).of_ngrams(job.kind.sequence())
+        ..CountReport::new(job.options.mode, ids, &result.summary, Some(&top)).of_ngrams(job.kind.sequence())
     };
-    Ok(report.with_characters(origins.map(|origin| origin?.characters)))
+    Ok(with_details(report, Some((job, result)), &documents(node, job).await?))
+}
+
+/// Adds what a word list does not tell to the report about some texts.
+pub async fn complete_report(
+    node: &NodeHandle,
+    report: CountReport,
+    texts: &Selected,
+) -> ServiceResult<CountReport> {
+    let mut counted: Vec<Counted> = texts.documents.iter().map(Counted::of).collect();
+    let mut rows = Vec::new();
+    for table in texts.table_positions() {
+        let slots = texts.tables.rows.slots_of_table(table).filter(|slot| texts.rows[*slot]);
+        rows.extend(slots.map(|slot| (slot as Slot, counted.len())));
+        counted.push(Counted::of(&texts.tables.stored[table].text));
+    }
+    if has_lengths(&report) {
+        measure(node, &texts.tables, &rows, &mut counted).await?;
+    }
+
+    let Some(job) = texts.count.job() else { return Ok(with_details(report, None, &counted)) };
+    let report = CountReport { documents: job.documents.iter().map(ToString::to_string).collect(), ..report };
+    Ok(with_details(report, Some((job, result_of(job)?)), &counted))
+}
+
+fn has_lengths(report: &CountReport) -> bool {
+    report.mode.is_words() && report.sequence.is_none()
+}
+
+fn with_details(
+    mut report: CountReport,
+    job: Option<(&Job, &JobResult)>,
+    counted: &[Counted],
+) -> CountReport {
+    if let Some((job, result)) = job {
+        report.job = Some(job.id);
+        report.verify = job.options.verified();
+        report.seconds = result.micros as f64 / 1e6;
+        report.workers = result.workers.iter().map(worker).collect();
+
+        let documents = job.documents.iter().zip(counted).zip(&result.documents);
+        let document = |((id, text), totals): ((_, &Counted), &_)| {
+            ReportDocument::new(ToString::to_string(id), text.name.clone(), *totals)
+        };
+        report.per_document = documents.map(document).collect();
+    }
+    if !has_lengths(&report) {
+        return report;
+    }
+    report.total_by_space = counted.iter().map(|text| text.words_by_space).sum();
+    report.with_characters(counted.iter().map(|text| text.characters))
 }
 
 /// Lookups run concurrently, so that the node can batch them.
 const DOCUMENTS_AT_ONCE: usize = 64;
 
-/// Returns the job's documents, with `None` for deleted ones.
-async fn documents(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Option<Document>>> {
-    let mut documents = Vec::with_capacity(job.documents.len());
+async fn documents(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Counted>> {
+    let mut counted = Vec::with_capacity(job.documents.len());
     for some in job.documents.chunks(DOCUMENTS_AT_ONCE) {
-        documents.extend(try_join_all(some.iter().map(|id| node.document(*id).map(if_found))).await?);
-        if documents.iter().rev().take(some.len()).any(Option::is_none) {
-            return long_work::run_async(documents_and_rows(node, job)).await;
-        }
-    }
-    Ok(documents)
-}
-
-/// The same from the catalogue. The lengths of rows are not stored, so they are measured now.
-async fn documents_and_rows(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Option<Document>>> {
-    let catalogue = node.catalogue().await?;
-    let tables = &catalogue.tables;
-    let mut documents: Vec<Option<Document>> =
-        job.documents.iter().map(|id| catalogue.any_text(*id)).collect();
-    let rows = job.documents.iter().enumerate().filter(|_| job.reports_lengths());
-    let mut rows: Vec<(Slot, usize)> =
-        rows.filter_map(|(at, id)| Some((tables.rows.find(*id)?, at))).collect();
-    rows.sort_unstable();
-
-    let groups: Vec<_> =
-        rows.chunk_by(|one, next| tables.rows.group_of(one.0) == tables.rows.group_of(next.0)).collect();
-    for rows in groups {
-        let Some(encoded) = if_found(tables.read_group(node, tables.rows.group_of(rows[0].0)).await)? else {
-            continue;
-        };
-        let Ok(texts) = Texts::decode(&encoded) else { continue };
-        for (slot, at) in rows {
-            let mut chunker = Chunker::new();
-            chunker.push(&encoded.slice_ref(texts.row(tables.rows.row(*slot).1.position as usize)));
-            while chunker.finish().is_some() {}
-            if let Some(row) = &mut documents[*at] {
-                row.origin = row.origin.take().map(|origin| origin.counted_by(&chunker));
+        for document in try_join_all(some.iter().map(|id| node.document(*id).map(if_found))).await? {
+            match document.filter(|document| !document.is_table()) {
+                Some(text) => counted.push(Counted::of(&text)),
+                None => return long_work::run_async(documents_and_rows(node, job)).await,
             }
         }
     }
-    Ok(documents)
+    Ok(counted)
 }
 
-fn per_document(job: &Job, documents: &[Option<Document>], result: &JobResult) -> Vec<ReportDocument> {
-    let names = documents.iter().map(|document| Some(document.as_ref()?.name.clone()));
-    let documents = job.documents.iter().zip(names).zip(&result.documents);
-    documents.map(|((id, name), totals)| ReportDocument::new(id.to_string(), name, *totals)).collect()
+/// The same from the catalogue, which also has rows.
+async fn documents_and_rows(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Counted>> {
+    let catalogue = node.catalogue().await?;
+    let list = &catalogue.tables.rows;
+    let mut counted = Vec::new();
+    let mut rows = Vec::new();
+    for (at, id) in job.documents.iter().enumerate() {
+        counted.push(catalogue.any_text(*id).as_ref().map(Counted::of).unwrap_or_default());
+        rows.extend(list.find(*id).map(|slot| (slot, at)));
+        if let Some(table) = catalogue.tables.position(*id).filter(|_| job.is_whole()) {
+            let current =
+                list.slots_of_table(table).filter(|slot| list.standings()[*slot] == Standing::Current);
+            rows.extend(current.map(|slot| (slot as Slot, at)));
+        }
+    }
+
+    if job.reports_lengths() {
+        rows.sort_unstable();
+        measure(node, &catalogue.tables, &rows, &mut counted).await?;
+    }
+    Ok(counted)
+}
+
+/// Measures rows, each for the entry of `counted` that it names. Their slots must ascend.
+async fn measure(
+    node: &NodeHandle,
+    tables: &Tables,
+    rows: &[(Slot, usize)],
+    counted: &mut [Counted],
+) -> ServiceResult<()> {
+    for (_, at) in rows {
+        counted[*at].words_by_space = Some(0);
+        counted[*at].characters = Some(CharacterCounts::default());
+    }
+
+    let list = &tables.rows;
+    for rows in rows.chunk_by(|one, next| list.group_of(one.0) == list.group_of(next.0)) {
+        let blocks = tables.text_blocks(list.group_of(rows[0].0)).iter().map(|block| node.read_block(*block));
+        let encoded = Bytes::from(if_found(try_join_all(blocks).await)?.unwrap_or_default().concat());
+        let texts = Texts::decode(&encoded).ok();
+
+        for (slot, at) in rows {
+            let chunker = texts.as_ref().map(|texts| {
+                let mut chunker = Chunker::new();
+                chunker.push(&encoded.slice_ref(texts.row(list.row(*slot).1.position as usize)));
+                while chunker.finish().is_some() {}
+                chunker
+            });
+            let Counted { words_by_space, characters, .. } = &mut counted[*at];
+            *words_by_space =
+                [*words_by_space, chunker.as_ref().map(Chunker::words_by_space)].into_iter().sum();
+            *characters = [*characters, chunker.as_ref().map(Chunker::characters)].into_iter().sum();
+        }
+    }
+    Ok(())
 }
 
 /// The words that a report names.

@@ -77,7 +77,14 @@ impl NodeHandle {
 
     /// A block of a text or of a table, verified.
     pub async fn read_block(&self, block: BlockRef) -> ServiceResult<Bytes> {
-        unpack!(self.request(Request::ReadBlock { block }).await?, Reply::Block(bytes) => bytes)
+        let held = || self.hold.as_ref()?.get(block);
+        if let Some(bytes) = held() {
+            return Ok(bytes);
+        }
+        match self.request(Request::ReadBlock { block }).await {
+            Ok(reply) => unpack!(reply, Reply::Block(bytes) => bytes),
+            Err(error) => held().ok_or(error),
+        }
     }
 
     /// `job`: the id to use instead of a random one.
@@ -89,7 +96,10 @@ impl NodeHandle {
         kind: JobKind,
     ) -> ServiceResult<Job> {
         let documents = self.stored_ids(documents).await?;
-        self.seen_job(self.request(Request::SubmitJob { job, documents, options, kind }).await?).await
+        self.seen_job(
+            self.request(Request::SubmitJob { job, documents, options, kind, left_out: Vec::new() }).await?,
+        )
+        .await
     }
 
     /// The stored texts that the client means by these ids. Fails if it does not see one of them.

@@ -13,11 +13,15 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, Subcommand
 use futures_util::StreamExt as _;
 use futures_util::future::LocalBoxFuture;
 use questions::selection::Selection;
-use questions::{Analysis, Answer as _, Answered, Ask, Paging, Question, Registry};
+use questions::{Answer as _, Answered, Ask, Paging, Question, Registry, export};
 use std::path::Path;
 use std::pin::pin;
 use tokio::runtime::Handle;
 use tokio::task::block_in_place;
+
+/// The rows that a terminal shows of an answer with groups, unless a limit is given.
+const SHOWN_OF_GROUP: u64 = 10;
+const SHOWN_OF_ALL_GROUPS: u64 = 500;
 
 /// A question's command with its generic functions.
 #[derive(Debug)]
@@ -88,13 +92,50 @@ impl FromArgMatches for Arguments {
     }
 }
 
+/// The arguments of `wordraft documents export`.
+#[derive(Debug)]
+pub struct ExportArguments(ArgMatches);
+
+impl ExportArguments {
+    pub async fn run(self, global: &Global, output: &mut Output) -> Result<(), Failure> {
+        run::<export::Export>(global, &self.0, output).await
+    }
+}
+
+impl Args for ExportArguments {
+    fn augment_args(command: Command) -> Command {
+        with_arguments::<export::Export>(command)
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for ExportArguments {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<ExportArguments, clap::Error> {
+        Ok(ExportArguments(matches.clone()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|arguments| *self = arguments)
+    }
+}
+
 /// The question's own arguments, followed by those that all questions share.
 fn command<Q: Question + Args>() -> Command {
-    let mut command = Q::augment_args(Command::new(Q::NAME));
+    with_arguments::<Q>(Command::new(Q::NAME))
+}
+
+fn with_arguments<Q: Question + Args>(command: Command) -> Command {
+    let mut command = Q::augment_args(command);
     let takes_list = command.get_positionals().any(|it| matches!(it.get_action(), ArgAction::Append));
     if let Some(Paging { rows, shown, max, .. }) = Q::PAGING {
         let all = if max == u64::MAX { "all".to_owned() } else { format!("up to {}", thousands(max)) };
-        let help = format!("Number of {rows} to show [default: {shown}; exported {all}]");
+        let help = match shown {
+            u64::MAX => format!("Number of {rows} [default: all]"),
+            _ => format!("Number of {rows} to show [default: {shown}; exported {all}]"),
+        };
         let limit = Arg::new("limit").long("limit").visible_alias("top").value_name("N").help(help);
         command = command.arg(limit.value_parser(value_parser!(u64).range(1..=max)));
     }
@@ -112,7 +153,12 @@ async fn run<Q: Question + Args>(
 ) -> Result<(), Failure> {
     let texts: CorpusArguments = parsed(matches)?;
     let options: SharedOptions<Q> = parsed(matches)?;
-    let mut file = parsed::<Export>(matches)?.open(&global.relay, output)?;
+    let mut export: Export = parsed(matches)?;
+    // Whole texts do not fit into the columns of a terminal.
+    if Q::PAGING.is_some_and(|paging| paging.shown == u64::MAX) && !output.is_json() {
+        export.print_by_default();
+    }
+    let mut file = export.open(&global.relay, output)?;
 
     let mut ask = options.ask(parsed(matches)?)?;
     ask.analysed
@@ -135,8 +181,15 @@ async fn run<Q: Question + Args>(
     if let Some(Paging { shown, max, .. }) = Q::PAGING {
         // The beginning of a sample would favour the first texts.
         let shown = ask.common.sample.map_or(shown, |size| size as u64);
-        let limit = matches.get_one("limit").copied().unwrap_or(if file.is_some() { max } else { shown });
-        ask.limit = Some(limit).filter(|limit| *limit < u64::MAX);
+        let given = matches.get_one("limit").copied();
+        let limit = given.unwrap_or(if file.is_some() { max } else { shown });
+        ask.set_limit(Some(limit).filter(|limit| *limit < u64::MAX));
+
+        // A table can have a million groups.
+        if ask.limit.is_none() && given.is_none() && limit < u64::MAX {
+            ask.set_limit(Some(SHOWN_OF_GROUP));
+            ask.limit = Some(SHOWN_OF_ALL_GROUPS);
+        }
     }
 
     let mut destination = Destination { file, output };
@@ -181,7 +234,7 @@ fn ask_files<Q: Question>(
             if let Some(file) = &mut destination.file {
                 file.note("texts", &files.texts_read());
             }
-            destination.stream_or_collect(ask, first, &mut more.map(Ok))
+            destination.stream_or_collect(ask, first, &mut more.map(|page| Ok(page?)))
         })
     })?;
     Ok((answer?, refused))
@@ -197,7 +250,8 @@ async fn ask_cluster<Q: Question>(
     let client = client::of(&global.relay)?;
     let refused = texts.on_cluster(&client, &mut ask.common).await?;
     if let Some(file) = &mut destination.file {
-        file.note_stored("texts", &client, ask.common.documents.as_ref().map(Selection::as_str)).await?;
+        let which = ask.common.documents.as_ref().map(Selection::as_str);
+        file.note_stored("texts", &client, (which, ask.common.mentioning.as_deref())).await?;
     }
 
     let bar = Q::PAGING.map(|paging| progress::rows(paging.rows));
@@ -229,8 +283,7 @@ impl Destination<'_> {
         mut first: Answered<Q::Answer>,
         more: &mut dyn Iterator<Item = Result<Answered<Q::Answer>, Failure>>,
     ) -> Result<Option<Answered<Q::Answer>>, Failure> {
-        let is_streamed =
-            ask.limit.is_none() && !self.output.is_json() && ask.analysed.analysis == Analysis::default();
+        let is_streamed = ask.limit.is_none() && !self.output.is_json() && !ask.groups_forms();
         if is_streamed
             && let Some(paging) = Q::PAGING
             && let Some(mut file) = self.file.take()

@@ -1,4 +1,4 @@
-//! Runs a count on the cluster: uploads the texts, submits the job and prints its result.
+//! Counts files on the cluster: uploads them, submits the job and prints its result.
 
 use super::client::{self, Client, Response};
 use super::corpus::check_selection;
@@ -13,7 +13,7 @@ use api::{JobView, Options, RefusedFile, Submission, code};
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use bytes::{Buf as _, Bytes};
-use indicatif::ProgressBar;
+use indicatif::{ProgressBar, ProgressFinish};
 use parking_lot::Mutex;
 use std::cell::OnceCell;
 use std::io;
@@ -28,6 +28,14 @@ pub async fn run(
     sequence: u8,
     output: &mut Output,
 ) -> Result<(), Failure> {
+    if arguments.files.is_empty() {
+        return super::stored_count::run(global, &arguments, sequence, output).await;
+    }
+    if arguments.shared.common.mentioning.is_some() {
+        return Err(Failure::usage("--mentioning cannot be used with files that the cluster counts")
+            .hint("add --local, or store the files first with `wordraft documents add`"));
+    }
+
     let top = arguments.top.filter(|_| !arguments.export.is_printed());
     top.map_or(Ok(()), report::check_top)?;
     let client = client::of(&global.relay)?;
@@ -119,22 +127,8 @@ async fn run_on_cluster(
     check_length(&ask)?;
     check_selection(&arguments.files, &ask.common)?;
 
-    let mut omissions = Omissions::default();
-    let documents;
-    (documents, omissions.refused) = match &ask.common.documents {
-        Some(selection) => {
-            arguments.reading.check_unused()?;
-            if let Some(file) = &file {
-                file.check_no_source(client).await?;
-            }
-
-            let stored = documents::listed(client, selection.as_str(), Some(false)).await?;
-            super::shared_options::print_warnings(&stored.warnings);
-            omissions.warnings = stored.warnings;
-            (stored.documents.into_iter().map(|text| text.id).collect(), Vec::new())
-        }
-        None => upload_files(client, arguments, cleanup).await?,
-    };
+    let (documents, refused) = upload_files(client, arguments, cleanup).await?;
+    let omissions = Omissions { warnings: Vec::new(), refused };
     if documents.is_empty() {
         return reading::check_refused(&omissions.refused);
     }
@@ -219,28 +213,30 @@ impl io::Read for Download<'_> {
     }
 }
 
-/// Shows the job's progress until it ends. Meanwhile, a signal cancels it.
+/// Meanwhile, a signal cancels the job.
 async fn wait_for_job(client: &Client, id: JobId, cleanup: &Cleanup) -> Result<(), Failure> {
     *cleanup.job.lock() = Some(id);
-    let bar = progress::job();
-    let mut absent = Vec::new();
-    let ended = client
-        .until_ended(id, |update| {
-            progress::show_job(&bar, update);
-            if let JobEvent::Job(view) = update
-                && view.waiting_for != absent
-            {
-                absent.clone_from(&view.waiting_for);
-                bar.suspend(|| report_offline(&absent));
-            }
-            Ok::<_, Failure>(())
-        })
-        .await;
-    bar.finish_and_clear();
-    check_done(ended?)?;
+    check_done(show_progress(client, id).await?)?;
     *cleanup.result.lock() = Some(id);
     *cleanup.job.lock() = None;
     Ok(())
+}
+
+/// Shows a job's progress until it ends.
+pub async fn show_progress(client: &Client, id: JobId) -> Result<JobView, api::Error> {
+    let bar = progress::job().with_finish(ProgressFinish::AndClear);
+    let mut absent = Vec::new();
+    let show = |update: &JobEvent| {
+        progress::show_job(&bar, update);
+        if let JobEvent::Job(view) = update
+            && view.waiting_for != absent
+        {
+            absent.clone_from(&view.waiting_for);
+            bar.suspend(|| report_offline(&absent));
+        }
+        Ok(())
+    };
+    client.until_ended(id, show).await
 }
 
 /// Printed even without a progress bar, since nothing else explains the delay.

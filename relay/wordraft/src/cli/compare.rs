@@ -8,7 +8,7 @@ use super::table_file::{Export, TableFile};
 use super::{Global, answer, client, input, name_fields, report};
 use api::RefusedFile;
 use api::client::Sides;
-use local::{Files, NamePattern};
+use local::{Files, NamePattern, Side};
 use questions::keywords::{Compare, Compared, Reference};
 use questions::selection::Selection;
 use questions::{Answered, Ask, Readings};
@@ -141,7 +141,7 @@ impl Comparison<'_> {
 
         if let (Some(file), Compared::Words(report)) = (&mut self.file, &compared.answer) {
             for (label, job) in TEXTS.iter().zip(report.texts.iter().map_while(|side| side.job)) {
-                file.note_stored(label, &client, Some(&job.to_string())).await?;
+                file.note_stored(label, &client, (Some(&job.to_string()), None)).await?;
             }
         }
         Ok(compared)
@@ -174,15 +174,16 @@ impl Comparison<'_> {
         let inputs = input::all_or_suggest(paths, "--stored")?;
         let settings = reading.local(self.ask.common.word_rules(), *threads, fields.clone())?;
 
-        let selection = |side: &Path| Selection::from(&*side.to_string_lossy());
+        let selection = Selection::from(&*side.unwrap_or(target).to_string_lossy());
+        let texts = match side {
+            None => Side::Others(&selection),
+            Some(_) if shared.is_empty() => Side::All,
+            Some(_) => Side::Selected(&selection),
+        };
         let mut name = side.map(|side| side.display().to_string());
         let count = |files: &Files| {
-            match side {
-                None => name = files.select_others(&selection(target))?,
-                Some(side) if !shared.is_empty() => files.select(Some(&selection(side)))?,
-                Some(_) => {}
-            }
-            let table = files.count()?.table;
+            let (by_fields, table) = files.count_side(&self.ask, texts)?;
+            name = name.take().or(by_fields);
             self.readings.merge(files.take_readings());
             self.warnings.extend(files.take_warnings());
             if let Some(file) = &mut self.file {

@@ -21,7 +21,7 @@ const TOP_DEFAULT: u32 = 10;
 /// The help heading of the options that select where texts are counted.
 const PLACE: &str = "On the cluster, or without one";
 
-/// Count the words of files
+/// Count the words of files, or of stored texts
 ///
 /// Several files are counted together; a directory means all files in it. The cluster stores the texts for a day, unless you use --keep or
 /// --forget.
@@ -37,8 +37,8 @@ pub struct Arguments {
 // Options shared by `count` and `ngrams`. A doc comment here would replace the command's description.
 #[derive(Debug, clap::Args)]
 pub struct CountOptions {
-    /// Files, directories, or patterns such as 'docs/**/*.txt'; - reads standard input. For all stored texts, use --documents '*'
-    #[arg(required_unless_present = "documents", value_name = "FILE")]
+    /// Files, directories, or patterns such as 'docs/**/*.txt'; - reads standard input. Without files, all stored texts are counted
+    #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Number of entries to show, by frequency [default: 10; with --csv all]
     #[arg(long, visible_alias = "limit", value_name = "N")]
@@ -91,6 +91,7 @@ impl CountOptions {
 
         let mut ask = self.shared.ask(Counting::new(length, self.min))?;
         ask.analysed.analysis.check(ask.common.word_rules())?;
+        ask.common.check_documents()?;
         // Otherwise --top is the length of the report, and a file has all rows.
         if self.export.is_printed() {
             ask.limit = self.top.map(u64::from);
@@ -167,7 +168,7 @@ pub fn count_files(
 fn count_totals(options: &CountOptions, output: &mut Output) -> Result<(), Failure> {
     let common = options.ask(1)?.common;
     let (texts, omissions) = options.locally(|files| {
-        files.select(common.documents.as_ref())?;
+        files.select_by(&common)?;
         files.sums()
     })?;
     let Some(texts) = texts else { return reading::check_refused(&omissions.refused) };
@@ -203,7 +204,10 @@ pub fn write_report(
 }
 
 /// Unlike an exported table, this has the words byte for byte.
-fn write_csv<'a>(rows: impl Iterator<Item = tables::Row<'a>>, output: &mut Output) -> Result<(), Failure> {
+pub fn write_csv<'a>(
+    rows: impl Iterator<Item = tables::Row<'a>>,
+    output: &mut Output,
+) -> Result<(), Failure> {
     output.bytes(CSV_HEADER)?;
     let mut line = Vec::new();
     for (word, count) in rows {

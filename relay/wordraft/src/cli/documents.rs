@@ -1,5 +1,6 @@
 //! `wordraft documents`: lists, adds, prints, renames and deletes stored texts.
 
+use super::ask::ExportArguments;
 use super::client::{self, Client};
 use super::doubts::{self, Answer, Purpose};
 use super::failure::Failure;
@@ -23,7 +24,7 @@ use server::service::{some_of, sort_key};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// List, add, read, rename and delete stored texts
+/// List, add, read, export, rename and delete stored texts
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -37,6 +38,9 @@ enum Command {
         /// Only these texts: ids, names, or conditions such as 'author=Jane Austen & year<1815'
         #[arg(value_name = "TEXTS")]
         which: Option<String>,
+        /// List each row of a table. Otherwise a table stands for its rows if all of them are selected
+        #[arg(long)]
+        rows: bool,
     },
     /// Store texts permanently
     Add {
@@ -71,6 +75,10 @@ enum Command {
         #[arg(long)]
         labels: bool,
     },
+    /// Write whole texts as a table, with their names and fields
+    ///
+    /// Each row of a stored table is a text. Without --output or --json, the table is printed as CSV.
+    Export(ExportArguments),
     /// Rename a text. It keeps its id, fields and results
     Rename {
         /// Id, name or condition
@@ -165,13 +173,17 @@ impl Storing {
     }
 }
 
+/// The texts that a message names.
+const NAMED_MAX: usize = 5;
+
 /// This many ids fit into a request.
 const DELETED_AT_ONCE: usize = 50_000;
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let client = client::of(&global.relay)?;
     match arguments.command {
-        Command::Ls { which } => list(&client, which.as_deref(), output).await,
+        Command::Export(export) => export.run(global, output).await,
+        Command::Ls { which, rows } => list(&client, which.as_deref(), rows, output).await,
         Command::Add { files, name, answer, storing } => {
             add(&client, files, name, answer, &storing, output).await
         }
@@ -194,35 +206,33 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 }
 
 /// `copies` is the API's parameter: whether to include duplicates of a text.
+fn selecting(which: &str, copies: Option<bool>) -> Request {
+    let which = Some(which).filter(|which| !which.is_empty());
+    Request::get("documents").query(&[("copies", copies)]).query(&[("documents", which)])
+}
+
+/// The selected texts, with each row of a table.
 pub async fn chosen(
     client: &Client,
     which: &str,
     copies: Option<bool>,
 ) -> Result<Vec<DocumentView>, Failure> {
-    Ok(listed(client, which, copies).await?.documents)
+    Ok(client.list_all(selecting(which, copies)).await?.documents)
 }
 
-/// The same, with the warnings about what was left out.
-pub async fn listed(client: &Client, which: &str, copies: Option<bool>) -> Result<DocumentList, Failure> {
-    let copies = copies.map(|copies| ("copies", copies));
-    let request = Request::get("documents").query(copies.as_slice());
-    let request = if which.is_empty() { request } else { request.query(&[("documents", which)]) };
-    Ok(client.fetch(request).await?)
-}
-
-/// The number of texts that some entries of a list stand for.
-pub fn number_of(documents: &[DocumentView]) -> u64 {
-    documents.iter().map(|text| text.rows.unwrap_or(1)).sum()
-}
-
-/// The selected texts, without duplicates.
+/// The selected texts, without duplicates. A table stands for its rows.
 pub async fn chosen_once(client: &Client, which: &str) -> Result<Vec<DocumentView>, Failure> {
-    chosen(client, which, Some(false)).await
+    Ok(client.list_all(selecting(which, Some(false)).query(&[("tables", true)])).await?.documents)
 }
 
-async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Result<(), Failure> {
-    let DocumentList { mut documents, warnings, .. } =
-        listed(client, which.unwrap_or_default(), None).await?;
+async fn list(
+    client: &Client,
+    which: Option<&str>,
+    has_rows: bool,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let request = selecting(which.unwrap_or_default(), None).query(&[("tables", !has_rows)]);
+    let DocumentList { mut documents, warnings, .. } = client.list_all(request).await?;
     print_warnings(&warnings);
     if output.is_json() {
         return output.json(&DocumentList { documents, total: None, warnings });
@@ -273,15 +283,13 @@ async fn add(
     let mut documents = Vec::with_capacity(inputs.len());
     let end = store(client, &inputs, name, storing, (Purpose::Add, answer), |document| {
         if !output.is_json() {
-            let DocumentView { id, name, table, .. } = &document.document;
+            let DocumentView { id, name, rows, .. } = &document.document;
+            let rows = rows.map(|rows| format!(" ({})", counted(rows, "row"))).unwrap_or_default();
             match output.is_terminal() {
-                true => output.line(format_args!("{id}  {}", printable(name)))?,
+                true => output.line(format_args!("{id}  {}{rows}", printable(name)))?,
                 false => output.line(id)?,
             }
-            // The rows of a table arrive all at once.
-            if table.is_none() {
-                output.flush()?;
-            }
+            output.flush()?;
         }
         documents.push(document);
         Ok(())
@@ -342,9 +350,11 @@ async fn describe(client: &Client, which: &str, fields: &Fields, output: &mut Ou
     }
     fields::check(&fields.all())?;
 
-    let query = [("documents", which), ("copies", "true"), ("strict", "true")];
+    // A pattern takes fields from the name of each row.
+    let tables = if fields.pattern.is_some() { "false" } else { "true" };
+    let query = [("documents", which), ("copies", "true"), ("strict", "true"), ("tables", tables)];
     let DocumentList { documents, warnings, .. } =
-        client.fetch(Request::get("documents").query(&query)).await?;
+        client.list_all(Request::get("documents").query(&query)).await?;
     print_warnings(&warnings);
 
     let texts = documents
@@ -359,17 +369,20 @@ async fn describe(client: &Client, which: &str, fields: &Fields, output: &mut Ou
 }
 
 async fn only_one(client: &Client, which: &str) -> Result<DocumentId, Failure> {
-    Ok(match which.parse() {
-        Ok(document) => document,
-        Err(_) => match chosen_once(client, which).await?.as_slice() {
-            [document] if document.rows.is_none() => document.id,
-            several => {
-                let names = some_of(several.iter().map(|text| text.name.as_str()));
-                let message = format!("these are {} texts: {names}", number_of(several));
-                return Err(Failure::usage(message).hint("name one of them, or use its id"));
-            }
-        },
-    })
+    if let Ok(document) = which.parse() {
+        return Ok(document);
+    }
+
+    let first = selecting(which, Some(false)).query(&[("limit", NAMED_MAX)]);
+    let DocumentList { documents, total, .. } = client.fetch(first).await?;
+    if let [document] = &documents[..] {
+        return Ok(document.id);
+    }
+    let total = total.unwrap_or_default();
+    let names = some_of(documents.iter().map(|text| text.name.as_str()));
+    let more = if total > documents.len() as u64 { " and more" } else { "" };
+    Err(Failure::usage(format!("these are {total} texts: {names}{more}"))
+        .hint("name one of them, or use its id"))
 }
 
 async fn rename(client: &Client, which: &str, name: String, output: &mut Output) -> Result<(), Failure> {

@@ -29,6 +29,12 @@ const OTHERS: &[Example] = &[
         "Print some of the files' words as CSV",
         "wordraft words --csv --local texts --fields 'year author *' --documents 'year<1900'",
     ),
+    ("List the most frequent words of each author", "wordraft words --by author --stop-words english"),
+    ("Find the typical phrases of every author", "wordraft keywords --by author --length 2"),
+    (
+        "Print the texts that mention a word, with their fields",
+        "wordraft documents export --mentioning 'drifter*'",
+    ),
     ("Group the forms of each word", "wordraft words --forms english"),
     (
         "Compare authors over time, with a named row",

@@ -80,7 +80,7 @@ impl Fields {
         let added = client.store(file, &details).await?;
 
         if let Some(pattern) = &self.pattern {
-            for text in added.clone().into_documents() {
+            for text in added.clone().into_documents().iter().filter(|text| text.document.rows.is_none()) {
                 name_fields::fields(pattern, input.path_of(&text.document.name));
             }
         }

@@ -55,6 +55,7 @@ mod shared_options;
 mod signals;
 mod size;
 mod status;
+mod stored_count;
 mod table_file;
 mod text_table;
 mod time;

@@ -3,7 +3,7 @@
 use super::count::CountOptions;
 use words::NgramLength;
 
-/// Count the phrases (n-grams) of files
+/// Count the phrases (n-grams) of files, or of stored texts
 ///
 /// Phrases cross commas and full stops, but not text boundaries. A word hyphenated at the end of a line counts as two.
 #[derive(Debug, clap::Args)]

@@ -38,6 +38,11 @@ impl Export {
         self.csv || self.output.as_deref() == Some(Path::new("-"))
     }
 
+    /// Prints CSV unless a file is named.
+    pub fn print_by_default(&mut self) {
+        self.csv = self.output.is_none();
+    }
+
     /// Call this before reading any file, so that an input is never replaced and an unwritable path fails early. Nothing is written
     /// into a project of this `relay`.
     pub fn open(&self, relay: &Link, output: &Output) -> Result<Option<TableFile>, Failure> {
@@ -127,14 +132,14 @@ impl TableFile {
         &mut self,
         label: &str,
         client: &Client,
-        which: Option<&str>,
+        (which, mentioning): (Option<&str>, Option<&str>),
     ) -> Result<(), Failure> {
         if self.form != Format::Workbook {
             return Ok(());
         }
 
         // Only their number is needed.
-        let request = Request::get("documents?copies=false&limit=0").query(&[("documents", which)]);
+        let request = Request::get("rows?limit=0").query(&[("documents", which), ("mentioning", mentioning)]);
         let job = which.and_then(|id| id.parse::<JobId>().ok());
         let total = match (client.fetch::<DocumentList>(request).await, job) {
             (Err(_), Some(job)) => {
@@ -230,7 +235,7 @@ impl TableFile {
             Target::File(file, wanted) => {
                 let written = written.map_err(|error| match Failure::unwritable(&wanted, &error) {
                     failure if error.kind() == io::ErrorKind::InvalidInput => {
-                        failure.hint("save it as .csv, or group the texts with --by")
+                        failure.hint("save it as .csv or .json")
                     }
                     failure => failure,
                 })?;

@@ -22,7 +22,13 @@ pub async fn restore(client: &Client, id: DocumentId, output: &mut Output) -> Re
     output.line(format_args!("Restored {}", printable(&text.name)))
 }
 
-pub fn report(OtherVersions { replaced, kept }: &OtherVersions) {
+pub fn report(OtherVersions { replaced, kept, replaced_rows, kept_rows }: &OtherVersions) {
+    if *replaced_rows > 0 {
+        let rows = counted(*replaced_rows as u64, "row");
+        print_message!(
+            "Replaced {rows}. `wordraft documents ls --rows` shows their ids, and `wordraft documents restore ID` undoes it for one."
+        );
+    }
     match &replaced[..] {
         [] => {}
         [id] => print_message!("Replaced 1 text. To undo that, run: wordraft documents restore {id}"),
@@ -31,10 +37,10 @@ pub fn report(OtherVersions { replaced, kept }: &OtherVersions) {
             counted(several.len() as u64, "text")
         ),
     }
-    if !kept.is_empty() {
+    if kept.len() + kept_rows > 0 {
         print_message!(
             "Still counted: {} of the same name, from another file, author or day. `wordraft documents ls` shows them.",
-            counted(kept.len() as u64, "text")
+            counted((kept.len() + kept_rows) as u64, "text")
         );
     }
 }

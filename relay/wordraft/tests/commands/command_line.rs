@@ -30,7 +30,7 @@ fn check(arguments: &[&str], code: i32, said: &[&str]) {
 #[test]
 fn wrong_arguments_end_with_2() {
     check(&["frobnicate"], 2, &["frobnicate", "--help"]);
-    check(&["count"], 2, &["<FILE>"]);
+    check(&["count", "--local"], 2, &["<FILE>"]);
     check(&["count", "--mode", "klingon", "x"], 2, &["klingon", "unicode", "whitespace", "ascii"]);
     check(&["count", "--csv", "--json", "x"], 2, &["--csv", "--json"]);
     check(&["count", "--keep", "--forget", "x"], 2, &["--keep", "--forget"]);

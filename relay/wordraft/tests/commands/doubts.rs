@@ -36,7 +36,7 @@ impl Room {
     }
 
     async fn listed(&self, which: &str) -> Vec<Value> {
-        self.run(&["documents", "ls", which]).await.json()["documents"].as_array().unwrap().clone()
+        self.run(&["documents", "ls", "--rows", which]).await.json()["documents"].as_array().unwrap().clone()
     }
 }
 
@@ -104,8 +104,9 @@ async fn opening_a_namesake_of_unknown_origin_takes_none_of_its_fields() {
 async fn a_second_export_replaces_the_first_and_not_its_namesake() {
     let room = Room::start().await;
     room.add("7a/responses.csv", "likes,text\n1,other class\n", &[&ROWS]).await.output();
-    let first = room.add("7b/export.csv", export(0..20, 1), &[&ROWS]).await.json();
-    let coded = first["documents"][3]["id"].as_str().unwrap();
+    room.add("7b/export.csv", export(0..20, 1), &[&ROWS]).await.output();
+    let first = room.listed("export.csv").await;
+    let coded = first[3]["id"].as_str().unwrap();
     room.run(&["documents", "describe", coded, "--field=code=late"]).await.output();
 
     let second = export((0..22).rev(), 1);
@@ -114,7 +115,7 @@ async fn a_second_export_replaces_the_first_and_not_its_namesake() {
     assert_eq!([room.hits("ferry").await, room.hits("class").await], [22, 1]);
 
     // The unchanged rows have left no earlier versions.
-    assert_eq!(room.run(&["documents", "ls"]).await.json()["documents"].as_array().map(Vec::len), Some(23));
+    assert_eq!(room.listed("*").await.len(), 23);
     assert_eq!(room.run(&["find", "answer3", "--documents=code=late"]).await.json()["hits"], 1);
 }
 

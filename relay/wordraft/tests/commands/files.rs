@@ -156,7 +156,11 @@ async fn each_row_of_a_table_may_be_a_text_of_its_own() {
     let add = ["documents", "add", table.to_str().unwrap(), "--column", "letter", "--rows", "--relay", &link];
     let added = wordraft(&add, b"").await;
     assert_eq!(added.code, Some(0), "{}", added.stderr);
-    assert_eq!(added.stdout.iter().filter(|byte| **byte == b'\n').count(), 300);
+    assert_eq!(
+        added.stdout.iter().filter(|byte| **byte == b'\n').count(),
+        1,
+        "the table stands for its rows"
+    );
     let note =
         added.stderr.lines().find(|line| line.contains("left out of the fields: 43 values of \"remark\""));
     assert!(note.is_some_and(|note| note.contains("letters.csv")), "{}", added.stderr);
@@ -168,16 +172,21 @@ async fn each_row_of_a_table_may_be_a_text_of_its_own() {
     let post = async |path: &str, body: &str| room.post(path, body.to_owned()).await.unwrap();
     let poems = "title;text;poet\nThe Tyger;burning bright;Blake\n;no title;\n";
     let added = post("documents?name=poems.csv&column=text&rows=true", poems).await.ok().json();
-    let texts = added["documents"].as_array().unwrap();
-    assert_eq!((&texts[0]["name"], &texts[0]["fields"]["poet"]), (&json!("The Tyger"), &json!("Blake")));
-    assert_eq!(texts[1]["name"], "poems.csv, row 3");
+    assert_eq!((&added["name"], &added["rows"]), (&json!("poems.csv"), &json!(2)));
+    let rows_of = async |table: &str| {
+        room.get(&format!("rows?documents={table}")).await.unwrap().ok().json()["documents"].take()
+    };
+    let texts = rows_of("poems.csv").await;
+    assert_eq!((&texts[1]["name"], &texts[1]["fields"]["poet"]), (&json!("The Tyger"), &json!("Blake")));
+    assert_eq!(texts[0]["name"], "poems.csv, row 3");
     let wide = |columns: usize| {
         let cells: String = (0..columns).map(|column| format!(",c{column}")).collect();
         format!("text{cells}\nword{cells}\n")
     };
     let path = "documents?name=wide.csv&column=text&rows=true";
     assert_eq!(post(path, &wide(257)).await.status, 413);
-    let widest = post(path, &wide(256)).await.ok().json();
+    post(path, &wide(256)).await.ok();
+    let widest = rows_of("wide.csv").await[0].take();
     assert_eq!(widest["fields"].as_object().map(|fields| fields.len()), Some(256));
     for (wrong, status) in [("rows=true", 400), ("rows=true&column=verse", 415)] {
         assert_eq!(post(&format!("documents?name=poems.csv&{wrong}"), poems).await.status, status, "{wrong}");

@@ -38,7 +38,7 @@ impl Folder<'_> {
 
     /// The current texts by their names, with their fields.
     async fn texts(&self) -> Result<Value, String> {
-        let list = self.json(&["documents", "ls", "--room", self.name]).await?;
+        let list = self.json(&["documents", "ls", "--rows", "--room", self.name]).await?;
         let current =
             list["documents"].as_array().unwrap().iter().filter(|text| text["replaced_by"].is_null());
         let mut texts: Vec<Value> = current.map(|text| json!([text["name"], text["fields"]])).collect();

@@ -99,7 +99,7 @@ async fn a_version_replaces_another_only_on_request_and_can_be_restored() {
     assert_ne!(room.run(&["documents", "restore", &draft]).await.code, Some(0), "it is current already");
 
     room.run(&["documents", "rm", &draft]).await.output();
-    assert_eq!(room.run(&["documents", "ls"]).await.json()["documents"], json!([]));
+    assert_eq!(room.run(&["documents", "ls", "--rows"]).await.json()["documents"], json!([]));
 }
 
 #[tokio::test]
@@ -118,7 +118,7 @@ async fn an_unclear_selection_changes_nothing() {
     let room = Room::start().await;
     room.add("notes.txt", "herring", &["--field=code=7"]).await;
     room.add("other.txt", "vineyard", &["--name=notes.txt", "--field=code=8"]).await;
-    let before = room.run(&["documents", "ls"]).await.json();
+    let before = room.run(&["documents", "ls", "--rows"]).await.json();
 
     for (which, reason) in [
         (" ", "is blank"),
@@ -137,7 +137,7 @@ async fn an_unclear_selection_changes_nothing() {
             );
         }
     }
-    assert_eq!(room.run(&["documents", "ls"]).await.json(), before);
+    assert_eq!(room.run(&["documents", "ls", "--rows"]).await.json(), before);
 }
 
 #[tokio::test]
@@ -147,14 +147,16 @@ async fn a_deleted_text_or_row_takes_its_earlier_versions_with_it_over_http() {
     for word in ["Realname", "Somebody"] {
         let letter = room.add("letter.txt", word, &["--replace"]).await;
         let table = format!("id,text\nP1,{word}\nP2,stays\n");
-        current =
-            vec![letter, room.add("survey.csv", &table, &["--column=text", "--rows", "--replace"]).await];
+        room.add("survey.csv", &table, &["--column=text", "--rows", "--replace"]).await;
+        let row = room.relay.room().get("rows?documents=P1").await.unwrap().ok().json()["documents"][0]["id"]
+            .take();
+        current = vec![letter, row.as_str().unwrap().to_owned()];
     }
 
     for id in current {
         room.relay.room().delete(&format!("documents/{id}")).await.unwrap().ok();
     }
-    let left = room.run(&["documents", "ls"]).await.json();
+    let left = room.run(&["documents", "ls", "--rows"]).await.json();
     assert_eq!(
         (left["documents"].as_array().map(Vec::len), &left["documents"][0]["name"]),
         (Some(1), &json!("P2"))
@@ -190,7 +192,10 @@ async fn many_rows_are_deleted_with_their_earlier_versions() {
 
     let removed = room.run(&["documents", "rm", "consent=withdrawn"]).await.json();
     assert_eq!(removed["removed"].as_array().map(Vec::len), Some(600));
-    assert_eq!(room.run(&["documents", "ls"]).await.json()["documents"].as_array().map(Vec::len), Some(300));
+    assert_eq!(
+        room.run(&["documents", "ls", "--rows"]).await.json()["documents"].as_array().map(Vec::len),
+        Some(300)
+    );
     assert_eq!(room.run(&["words"]).await.json()["total"], 300);
 }
 
@@ -216,7 +221,7 @@ async fn a_table_in_a_new_room_is_one_table_and_its_download_brings_all_its_fiel
     let download = room.relay.room().get("download").await.unwrap().ok().body;
     other.room().post("documents?name=room.zip", download).await.unwrap().ok();
     for relay in [&room.relay, &other] {
-        let rows = relay.room().get("documents").await.unwrap().json()["documents"].take();
+        let rows = relay.room().get("rows").await.unwrap().json()["documents"].take();
         for row in [&rows[0], &rows[1]] {
             assert!(row["table"].is_string() && row["fields"].as_object().unwrap().len() == 20, "{row}");
         }

@@ -4,7 +4,7 @@ use crate::kit;
 use base::ids::{DocumentId, Hash, JobId};
 use base::time::Time;
 use bytes::Bytes;
-use node::api::{ErrorCode, Reply, Request};
+use node::api::{Reply, Request};
 use node::compute::{self, Blocks, Function, TaskOutput};
 use node::state_machine::{Job, JobKind, JobOptions, JobState, Retention};
 use node::{BlockName, ComputeError};
@@ -82,6 +82,7 @@ async fn submit(node: &NodeHandle, documents: &[DocumentId]) -> JobId {
             documents: documents.to_vec(),
             options,
             kind: JobKind::Words,
+            left_out: Vec::new(),
         })
         .await
     {
@@ -153,7 +154,7 @@ async fn an_interrupted_command_leaves_no_job_running() {
 }
 
 #[tokio::test]
-async fn deleting_a_text_cancels_the_count_of_a_question_but_no_other() {
+async fn deleting_a_text_cancels_its_counts_but_no_other() {
     let relay = TestRelay::start(0).await;
     let (node, _data) = start(&relay, UNTIL_CANCELLED).await;
     let text = add(&node, "a text".to_owned()).await;
@@ -161,9 +162,11 @@ async fn deleting_a_text_cancels_the_count_of_a_question_but_no_other() {
     let implicit = Job::common_id(&[text].into(), options.mode, JobKind::Words);
     node.submit_job(Some(implicit), vec![text], options, JobKind::Words).await.unwrap();
     let explicit = submit(&node, &[text]).await;
-    assert_eq!(node.delete_texts(vec![text], false).await.unwrap_err().code, ErrorCode::Conflict);
-    assert_eq!(node.job(implicit).await.unwrap().state, JobState::Running);
-    node.cancel_job(explicit).await.unwrap();
+    let other = submit(&node, &[add(&node, "another text".to_owned()).await]).await;
+
     node.delete_texts(vec![text], false).await.unwrap();
-    assert!(matches!(node.job(implicit).await.unwrap().state, JobState::Cancelled { .. }));
+    for job in [implicit, explicit] {
+        assert!(matches!(node.job(job).await.unwrap().state, JobState::Cancelled { .. }));
+    }
+    assert_eq!(node.job(other).await.unwrap().state, JobState::Running);
 }

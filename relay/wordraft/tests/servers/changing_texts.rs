@@ -50,7 +50,7 @@ async fn while_a_text_is_replaced_every_answer_has_one_version_with_its_field() 
 }
 
 #[tokio::test]
-async fn a_question_that_loses_a_text_starts_again() {
+async fn a_question_is_answered_although_its_texts_are_deleted() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
     for name in ["a", "b"] {
@@ -61,8 +61,7 @@ async fn a_question_that_loses_a_text_starts_again() {
         for number in 0..15 {
             let note = replace(&room, "note", format!("note {number}")).await;
             let path = format!("documents/{}", note["id"].as_str().unwrap());
-            // A running count holds its texts.
-            while room.delete(&path).await.unwrap().status == 409 {}
+            room.delete(&path).await.unwrap().ok();
         }
     };
     ask_during(add_and_delete, async || {

@@ -70,7 +70,7 @@ impl Cell {
             }
             _ => (
                 "count --csv --documents counted".to_owned(),
-                Hold::Requests("GET /api/v1/rooms/lobby/jobs/"),
+                Hold::Requests("GET /api/v1/rooms/lobby/count"),
             ),
         };
         let gates = join_all(machines.iter().map(|machine| Gate::to(machine.address))).await;

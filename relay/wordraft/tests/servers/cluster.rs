@@ -209,7 +209,13 @@ async fn upload(node: &NodeHandle, text: &[u8]) -> DocumentId {
 async fn submit(node: &NodeHandle, document: DocumentId) -> JobId {
     let options = JobOptions { mode: Mode::Unicode, top: 10, verify: 1 };
     let reply = node
-        .request(Request::SubmitJob { job: None, documents: vec![document], options, kind: JobKind::Words })
+        .request(Request::SubmitJob {
+            job: None,
+            documents: vec![document],
+            options,
+            kind: JobKind::Words,
+            left_out: Vec::new(),
+        })
         .await
         .unwrap();
     let Reply::Job(job) = reply else { panic!("{reply:?}") };

@@ -34,7 +34,7 @@ async fn download(room: &Http) -> Bytes {
 /// The name, the table, the fields and the content of each text and row that counts.
 async fn contents(room: &Http) -> Vec<Value> {
     let mut all = Vec::new();
-    for text in get(room, "documents").await["documents"].as_array().unwrap() {
+    for text in get(room, "documents?offset=0").await["documents"].as_array().unwrap() {
         let path = format!("documents/{}/content?labels=true", text["id"].as_str().unwrap());
         if text["replaced_by"].is_null() {
             all.push(json!([

@@ -8,6 +8,7 @@ mod changing_texts;
 mod client_failover;
 mod client_faults;
 mod cluster;
+mod combined;
 mod description;
 mod disaster;
 mod disturbance;

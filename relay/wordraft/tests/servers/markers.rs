@@ -191,7 +191,7 @@ impl Room {
         let ids =
             |all: Vec<Value>| Vec::from_iter(all.iter().map(|it| it["id"].as_str().unwrap().to_owned()));
 
-        let texts = ids(listed("documents", "documents").await);
+        let texts = ids(listed("documents?offset=0", "documents").await);
         for text in &texts {
             let job = self.manager.post("jobs", &json!({"documents": [text]}).to_string()).await;
             self.manager.get(&format!("jobs/{}/events", job["id"].as_str().unwrap())).await.ok();
@@ -373,7 +373,12 @@ async fn no_stream_shows_a_link_what_is_hidden_from_it() {
         }
         shown.extend(link.check(&path, events.as_bytes()));
     }
-    assert!(DETAILS.iter().all(|marker| shown.contains(marker)), "{shown:?}");
+    // An event names a table, and has nothing of its rows.
+    assert_eq!(
+        DETAILS.map(|marker| shown.contains(marker)),
+        [false, false, true, true, true, true],
+        "{shown:?}"
+    );
 }
 
 #[tokio::test]

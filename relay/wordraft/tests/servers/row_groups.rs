@@ -76,7 +76,7 @@ async fn groups_answer_like_single_texts_and_like_files() {
     std::fs::write(&file, reviews(1, 150)).unwrap();
     add(&grouped.room(), "", &reviews(1, 150)).await;
 
-    for row in get(&grouped.room(), "documents").await["documents"].as_array().unwrap() {
+    for row in get(&grouped.room(), "rows?limit=150").await["documents"].as_array().unwrap() {
         let content = format!("documents/{}/content", row["id"].as_str().unwrap());
         let content = grouped.room().get(&content).await.unwrap().ok().body;
         let upload = single.room().request(Method::POST, "documents");
@@ -126,7 +126,8 @@ async fn groups_answer_like_single_texts_and_like_files() {
 async fn a_row_is_read_renamed_described_and_deleted_like_a_text() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
-    let added = add(&room, "", "town,text\nOslo,late ferry\nRome,kind crew\nOslo,cold food\n").await;
+    add(&room, "", "town,text\nOslo,late ferry\nRome,kind crew\nOslo,cold food\n").await;
+    let added = get(&room, "rows").await;
     let [late, kind, cold] =
         [0, 1, 2].map(|row| format!("documents/{}", added["documents"][row]["id"].as_str().unwrap()));
     assert_eq!(room.get(&format!("{kind}/content?start=5")).await.unwrap().ok().text(), "crew");
@@ -145,7 +146,7 @@ async fn a_row_is_read_renamed_described_and_deleted_like_a_text() {
             })
             .await;
         }
-        let list = get(&room, "documents").await;
+        let list = get(&room, "documents?offset=0").await;
         assert_eq!(column(&list, "name"), ["Ann", "survey.csv, row 3"]);
         assert_eq!(
             column(&list, "fields"),
@@ -164,34 +165,36 @@ async fn a_row_is_read_renamed_described_and_deleted_like_a_text() {
 async fn a_new_version_keeps_unchanged_rows_and_an_earlier_one_can_be_restored() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
-    let first = add(&room, "", "id,text\na,late ferry\nb,kind crew\nc,cold fod\n").await;
+    add(&room, "", "id,text\na,late ferry\nb,kind crew\nc,cold fod\n").await;
+    let old = column(&get(&room, "rows").await, "id");
     patch(&room, "documents", json!({ "texts": [{ "text": "c", "fields": { "code": "food" } }] })).await;
 
     let second =
         add(&room, "&replace=name", "id,text\nd,new row\na,late ferry\nb,kind crew\nc,cold food\n").await;
-    let [old, new] = [&first, &second].map(|added| column(added, "id"));
-    assert_eq!(new[1..3], old[..2]);
-    assert_eq!(second["versions"], json!({ "replaced": [old[2]], "kept": [] }));
-    assert_eq!(second["documents"][3]["fields"], json!({ "id": "c", "code": "food" }));
+    assert_eq!(second["versions"], json!({ "replaced": [], "kept": [], "replaced_rows": 1 }));
+    let rows = get(&room, "rows").await;
+    let new = column(&rows, "id");
+    assert_eq!(new[..2], old[..2]);
+    assert_eq!(rows["documents"][2]["fields"], json!({ "id": "c", "code": "food" }));
 
-    assert_eq!(patch(&room, "versions", json!({ "documents": [old[2]] })).await["replaced"], json!([new[3]]));
+    assert_eq!(patch(&room, "versions", json!({ "documents": [old[2]] })).await["replaced"], json!([new[2]]));
     assert_eq!(get(&room, "words?prefix=fo").await["words"][0]["word"], "fod");
 
     // A table that was kept beside the first can still take its place.
     let third =
         add(&room, "&keep_both=true", "id,text\nd,new row\na,late ferry\nb,rude crew\nc,cold fod\n").await;
     assert_eq!(
-        patch(&room, "versions", json!({ "documents": column(&third, "id") })).await["replaced"],
+        patch(&room, "versions", json!({ "documents": [third["id"]] })).await["replaced"],
         json!([old[1]])
     );
     assert_eq!(get(&room, "words").await["total"], 8);
 }
 
 #[tokio::test]
-async fn each_row_has_its_own_events() {
+async fn a_change_of_rows_is_one_event_of_their_table() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
-    let first = column(&add(&room, "", "id,text\na,late ferry\nb,kind crew\n").await, "id");
+    let table = add(&room, "", "id,text\na,late ferry\nb,kind crew\n").await["id"].take();
     let mut stream = room.request(Method::GET, "cluster/events").send().await.unwrap();
     let mut received = String::new();
     let mut expect = async |event: &str, id: &Value| {
@@ -201,19 +204,18 @@ async fn each_row_has_its_own_events() {
             let chunk = tokio::time::timeout(Duration::from_secs(60), stream.chunk()).await;
             received += std::str::from_utf8(&chunk.expect(event).unwrap().unwrap()).unwrap();
         }
-        received.matches("event: document\n").count()
+        std::mem::take(&mut received)
     };
 
-    let second =
-        column(&add(&room, "&replace=name", "id,text\na,late ferry\nb,kind crew\nc,new\n").await, "id");
-    expect("document", &second[2]).await;
-    patch(&room, "documents", json!({ "texts": [{ "text": "a", "fields": { "code": "delay" } }] })).await;
-    expect("fields", &first[0]).await;
-    room.delete(&format!("documents/{}", first[1].as_str().unwrap())).await.unwrap().ok();
-    expect("removed", &first[1]).await;
+    add(&room, "&replace=name", "id,text\na,late ferry\nb,kind crew\nc,new\n").await;
+    let rows = column(&get(&room, "rows").await, "id");
+    let mut all = expect("document", &table).await;
+    room.delete(&format!("documents/{}", rows[1].as_str().unwrap())).await.unwrap().ok();
+    all += &expect("document", &table).await;
 
     wordraft(&["documents", "rm", "*", "--relay", &relay.link()], b"").await.output();
-    assert_eq!(expect("removed", &second[2]).await, 1, "neither the table nor an unchanged row is announced");
+    all += &expect("removed", &table).await;
+    assert!(rows.iter().all(|row| !all.contains(&row.to_string())), "{all}");
 }
 
 #[tokio::test]
@@ -243,13 +245,14 @@ async fn a_repeated_request_stores_a_table_once() {
         Answer::of(request).await.unwrap()
     };
     let first = post("text\none\ntwo\n").await.ok().json();
-    assert_eq!(column(&post("text\none\ntwo\n").await.ok().json(), "id"), column(&first, "id"));
+    assert_eq!(post("text\none\ntwo\n").await.ok().json()["id"], first["id"]);
     assert_eq!(post("text\none\nthree\n").await.status, 422);
-    assert_eq!(column(&get(&room, "documents").await, "id"), column(&first, "id"));
+    let list = get(&room, "documents").await;
+    assert_eq!([column(&list, "id"), column(&list, "rows")], [[first["id"].clone()], [json!(2)]]);
 }
 
 #[tokio::test]
-async fn beyond_the_limit_of_a_list_a_table_stands_for_its_rows() {
+async fn a_table_of_more_rows_than_a_list_can_have_is_listed_described_and_counted() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
     let rows: String = (0..100_003).map(|row| format!("{},w{}\n", u8::from(row == 1), row % 3)).collect();
@@ -279,6 +282,7 @@ async fn beyond_the_limit_of_a_list_a_table_stands_for_its_rows() {
     };
     assert_eq!(run(&["documents", "describe", "survey.csv", "--group=all"]).await["described"], 100_003);
     assert_eq!(run(&["count", "--documents=group=all"]).await["total"], 100_003);
+    assert_eq!(run(&["count", "--documents=odd=0"]).await["total"], 100_002);
 }
 
 #[tokio::test]

@@ -143,7 +143,10 @@ async fn the_backup_of_every_release_is_restored_whole() {
 async fn check_answers(release: &str, link: &str, questions: Vec<Question>) {
     assert!(questions.len() > 5, "{release}");
     for question in questions {
-        let output = ask(link, &wordraft_binary(), &question.command).await;
+        // Earlier releases listed each row of a table.
+        let mut command = question.command.clone();
+        command.extend(command.starts_with(&["documents".into(), "ls".into()]).then(|| "--rows".to_owned()));
+        let output = ask(link, &wordraft_binary(), &command).await;
         let is_same = match serde_json::from_str(&question.output) {
             Ok(before) => has_all(&serde_json::from_str(&output).expect("JSON, as before"), &before),
             Err(_) => output == question.output,

@@ -2,11 +2,15 @@
 
 use super::{Client, Request, Transport};
 use crate::{Error, WordList};
-use base::ids::JobId;
+use base::ids::{Hash, JobId};
 use base::limits;
 use futures_util::{Stream, stream};
+use questions::counting::CountPage;
 use questions::keywords::{Compare, Compared};
-use questions::{Analysis, Answer as _, Answered, Ask, Common, Listing, Question, Signature, Subject};
+use questions::{
+    Analysis, Answer as _, Answered, Ask, Common, Counting, Listing, Question, Signature, Subject,
+};
+use words::{CountReport, ReportWord};
 
 /// The sides of a comparison of stored texts.
 pub struct Sides<'a> {
@@ -65,6 +69,8 @@ impl<T: Transport> Client<T> {
     ) -> Result<(Answered<Q::Answer>, impl Stream<Item = Result<Answered<Q::Answer>, Error>>), Error> {
         let request = self.with_options(Q::NAME, ask, Q::SIGNATURE).await?.query(&ask.analysed.question);
         let limit = ask.limit.unwrap_or(u64::MAX);
+        let has_pages = Q::PAGING.is_some_and(|paging| paging.cursor.is_some() && limit > paging.page);
+        let request = request.parameter("snapshot", has_pages.then(|| self.unique_name()).as_deref());
         let (mut first, next) = self.page::<Q>(request.clone(), limit, Progress::default()).await?;
 
         if let Some(paging) = Q::PAGING
@@ -102,6 +108,56 @@ impl<T: Transport> Client<T> {
             cursor: Some(cursor.to_owned()),
         });
         Ok((page, next.filter(|next| next.rows < limit)))
+    }
+
+    /// Counts stored texts. Returns the report with the first rows, and the rows that follow up to the limit.
+    ///
+    /// The count runs as the `job` with that id, in which `verify` members count each part.
+    pub async fn count_stored(
+        &self,
+        ask: &Ask<Counting>,
+        job: JobId,
+        verify: u8,
+    ) -> Result<(Answered<CountReport>, impl Stream<Item = Result<Vec<ReportWord>, Error>>), Error> {
+        // Only a cluster that has answered once is waited for. Another attempt has the same id, so it follows the same job.
+        self.word_rules(None).await?;
+
+        let request =
+            self.with_options("count", ask, Counting::SIGNATURE).await?.query(&ask.analysed.question);
+        let limit = ask.limit.unwrap_or(u64::MAX);
+        let snapshot = (limit > limits::CSV_BATCH_WORDS as u64).then(|| self.unique_name());
+        let request = request
+            .query(&[("job", job)])
+            .query(&[("verify", verify)])
+            .parameter("snapshot", snapshot.as_deref());
+
+        let page = async move |request: Request, progress: Progress| {
+            let top = (limit - progress.rows).min(limits::CSV_BATCH_WORDS as u64);
+            let request = request.query(&[("top", top)]).parameter("cursor", progress.cursor.as_deref());
+            let fetch = async || self.fetch(request.clone()).await;
+            let Answered::<CountPage> { answer, warnings, .. } = self.retry(true, &|_| {}, fetch).await?;
+
+            let next =
+                Progress { rows: progress.rows + answer.report.top.len() as u64, cursor: answer.cursor };
+            let next = Some(next).filter(|next| next.cursor.is_some() && next.rows < limit);
+            Ok::<_, Error>((Answered::plain(answer.report, warnings), next))
+        };
+        let (first, next) = page(request.clone(), Progress::default()).await?;
+
+        let more = stream::try_unfold(next, move |next| {
+            let request = request.clone();
+            async move {
+                let Some(progress) = next else { return Ok(None) };
+                page(request, progress).await.map(|(page, next)| Some((page.answer.top, next)))
+            }
+        });
+        Ok((first, more))
+    }
+
+    /// An id for [`Client::count_stored`].
+    pub fn new_job_id(&self) -> JobId {
+        let hash = Hash::of(self.unique_name().as_bytes());
+        JobId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
     }
 
     pub async fn compare(&self, ask: &Ask<Compare>, sides: Sides<'_>) -> Result<Answered<Compared>, Error> {

@@ -13,6 +13,7 @@ mod events;
 mod hosts;
 mod jobs;
 mod lease;
+mod lists;
 mod parts;
 mod placing;
 mod request;

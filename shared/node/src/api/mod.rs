@@ -76,6 +76,8 @@ pub enum Request {
         documents: Vec<DocumentId>,
         options: JobOptions,
         kind: JobKind,
+        /// The rows of its tables that it does not count.
+        left_out: Vec<RowSet>,
     },
     ListJobs,
     GetJob {

@@ -177,7 +177,8 @@ impl Draft {
 
     /// The id of a forgotten job may be used again, so this checks that the base is still the same count.
     fn base(&self, state: &State, job: &Job, layout: &Layout) -> Option<Base> {
-        let base = state.jobs.get(&layout.base?).filter(|base| Base::is_trusted(state, base))?;
+        let base =
+            state.jobs.get(&layout.base?).filter(|base| base.is_whole() && Base::is_trusted(state, base))?;
         let JobState::Done(result) = &base.state else { return None };
         let mut texts = Vec::new();
         for (id, totals) in base.totals() {
@@ -348,6 +349,7 @@ mod tests {
     fn cut_of(documents: Vec<Document>, task_bytes_max: u64) -> Cut {
         let mut state = StateMachine::empty().state().clone();
         let job = Job {
+            left_out: Default::default(),
             id: JobId::from_bytes([1; 10]),
             documents: documents.iter().map(|document| document.id).collect(),
             options: JobOptions { mode: Mode::Unicode, top: 1, verify: 1 },
@@ -405,6 +407,7 @@ mod tests {
     #[test]
     fn a_job_of_a_missing_document_is_refused() {
         let job = Job {
+            left_out: Default::default(),
             id: JobId::from_bytes([1; 10]),
             documents: vec![DocumentId::from_bytes([9; 10])],
             options: JobOptions { mode: Mode::Ascii, top: 1, verify: 1 },

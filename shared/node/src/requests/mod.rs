@@ -277,13 +277,16 @@ pub(super) fn check_policy(env: &Env, node: NodeId, policy: Option<MemberPolicy>
 pub(super) fn job_command(
     env: &mut Acting<'_>,
     job: Option<JobId>,
-    documents: Vec<DocumentId>,
+    (documents, left_out): (Vec<DocumentId>, Vec<rows::RowSet>),
     options: JobOptions,
     kind: JobKind,
 ) -> Result<Command, RequestError> {
     can_be_verified(env, job, &documents, options)?;
-    let job = job.unwrap_or_else(|| JobId::random(env.rng()));
-    Ok(kind.submit(job, documents, options))
+    let id = job.unwrap_or_else(|| JobId::random(env.rng()));
+    if left_out.is_empty() {
+        return Ok(kind.submit(id, documents, options));
+    }
+    Ok(Command::SubmitJobOnRows { id, documents, options, kind, left_out })
 }
 
 /// Rejects a job that needs more members than are online, as it might wait forever. Once accepted, it does wait.
@@ -319,7 +322,9 @@ fn outcome_of(command: &Command, context: &Context<'_>) -> Result<Reply, Request
     let state = context.state;
     match command {
         Command::AddDocument { id, .. } | Command::AddText { id, .. } => document(state, *id),
-        Command::SubmitJob { id, .. } | Command::SubmitJobOf { id, .. } => {
+        Command::SubmitJob { id, .. }
+        | Command::SubmitJobOf { id, .. }
+        | Command::SubmitJobOnRows { id, .. } => {
             if is_of_former_texts(state, *id) && !context.config.broken(Mutation::CountsFollowIds) {
                 return Err(errors::rejected(Rejection::OtherRequest));
             }

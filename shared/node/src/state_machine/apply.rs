@@ -8,7 +8,7 @@ use super::policies::{MemberPolicy, PolicyRecord};
 use super::records::Indexes;
 use super::sessions::Call;
 use super::snapshot::{Encoder, Slot};
-use super::state::{Author, Body, Deletion, Document, Job, JobState, MemberRecord, Origin, State};
+use super::state::{Author, Body, Deletion, Document, Job, JobState, LeftOut, MemberRecord, Origin, State};
 use super::sums::{Fingerprint, Sums};
 use crate::naming::{distinct, friendly_name};
 use crate::program::Level;
@@ -187,6 +187,7 @@ impl StateMachine {
         let done = match command {
             // No leader proposes these below their level, because older snapshot formats cannot store their effects.
             command @ (Command::SubmitJobOf { .. }
+            | Command::SubmitJobOnRows { .. }
             | Command::AddText { origin: Origin { characters: Some(_), .. }, .. }
             | Command::SetFields { .. }
             | Command::DeleteResults { .. }
@@ -208,15 +209,13 @@ impl StateMachine {
             }
             Command::DeleteDocument { id } => self.delete_document(at, id, Results::Deleted, changes),
             Command::DeleteDocumentOnly { id } => self.delete_document(at, id, Results::Kept, changes),
-            Command::DeleteTexts { ids, rows, keeps_results } => self.delete_texts(
-                at,
-                &ids,
-                &rows,
-                if keeps_results { Results::Kept } else { Results::Deleted },
-                changes,
-            ),
+            Command::DeleteTexts { ids, rows, keeps_results } => {
+                let results = if keeps_results { Results::Kept } else { Results::Deleted };
+                self.delete_texts(at, &ids, &rows, results, changes);
+                Ok(())
+            }
             Command::SubmitJob { id, documents, options } => {
-                self.submit_job((at, author), id, documents, options, JobKind::Words, changes)
+                self.submit_job(Job::new((at, author), id, documents, options, JobKind::Words), changes)
             }
             Command::For { .. } => Err(Rejection::Invalid("a client has no clients".to_owned())),
             Command::SetFields { call, texts } => {
@@ -241,7 +240,11 @@ impl StateMachine {
                 Ok(())
             }
             Command::SubmitJobOf { id, documents, options, kind } => {
-                self.submit_job((at, author), id, documents, options, kind, changes)
+                self.submit_job(Job::new((at, author), id, documents, options, kind), changes)
+            }
+            Command::SubmitJobOnRows { id, documents, options, kind, left_out } => {
+                let job = Job::new((at, author), id, documents, options, kind);
+                self.submit_job(Job { left_out: LeftOut::of(left_out), ..job }, changes)
             }
             Command::CancelJob { id } => self.end_job(id, JobState::Cancelled { at }, changes),
             Command::FinishJob { id, result } => self.end_job(id, JobState::Done(result), changes),

@@ -164,6 +164,14 @@ pub enum Command {
         rows: Vec<RowSet>,
         keeps_results: bool,
     },
+    /// A job that counts some tables in part.
+    SubmitJobOnRows {
+        id: JobId,
+        documents: Vec<DocumentId>,
+        options: JobOptions,
+        kind: JobKind,
+        left_out: Vec<RowSet>,
+    },
 }
 
 /// A user's action that no other command records.
@@ -195,6 +203,7 @@ impl Command {
             | Command::AddText { .. }
             | Command::SubmitJob { .. }
             | Command::SubmitJobOf { .. }
+            | Command::SubmitJobOnRows { .. }
             | Command::RenameDocument { .. }
             | Command::SetFields { .. }
             | Command::Commit { .. }
@@ -233,6 +242,7 @@ impl Command {
             | Command::DeleteTexts { .. }
             | Command::SubmitJob { .. }
             | Command::SubmitJobOf { .. }
+            | Command::SubmitJobOnRows { .. }
             | Command::RenameDocument { .. }
             | Command::SetFields { .. }
             | Command::CancelJob { .. }
@@ -271,6 +281,7 @@ impl Command {
             | Command::DeleteTexts { .. }
             | Command::SubmitJob { .. }
             | Command::SubmitJobOf { .. }
+            | Command::SubmitJobOnRows { .. }
             | Command::CancelJob { .. }
             | Command::FailJob { .. }
             | Command::ForgetJob { .. }
@@ -333,6 +344,7 @@ impl Command {
             | Command::AddText { .. }
             | Command::SubmitJob { .. }
             | Command::SubmitJobOf { .. }
+            | Command::SubmitJobOnRows { .. }
             | Command::Convert { .. }
             | Command::CancelJob { .. }
             | Command::Pardon { .. }

@@ -2,7 +2,7 @@
 
 use super::apply::{Change, StateMachine};
 use super::command::{Command, Rejection};
-use super::state::{Author, DeletedResult, Deletion, Job, JobOptions, JobState};
+use super::state::{Author, DeletedResult, Deletion, Job, JobOptions, JobState, LeftOut};
 use base::collections::set_of;
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
@@ -57,6 +57,27 @@ impl JobKind {
 }
 
 impl Job {
+    /// A job of whole texts, as it is submitted.
+    pub(super) fn new(
+        (submitted_at, by): (Time, Option<Author>),
+        id: JobId,
+        documents: Vec<DocumentId>,
+        options: JobOptions,
+        kind: JobKind,
+    ) -> Job {
+        let options = JobOptions { top: options.top.min(limits::SUMMARY_TOP_MAX as u32), ..options };
+        Job {
+            id,
+            documents,
+            options,
+            submitted_at,
+            state: JobState::Running,
+            kind,
+            by,
+            left_out: LeftOut::Nothing,
+        }
+    }
+
     /// Derives the id of a count that a question needs, so that identical requests share one job.
     pub fn common_id(documents: &BTreeSet<DocumentId>, mode: Mode, kind: JobKind) -> JobId {
         Job::common_id_of(&mut documents.iter(), mode, kind)
@@ -141,18 +162,24 @@ impl StateMachine {
         self.indexes.jobs_of(ids).find(|id| self.state.jobs[id].state == JobState::Running)
     }
 
-    pub(super) fn submit_job(
-        &mut self,
-        (at, by): (Time, Option<Author>),
-        id: JobId,
-        documents: Vec<DocumentId>,
-        options: JobOptions,
-        kind: JobKind,
-        changes: &mut Vec<Change>,
-    ) -> Result<(), Rejection> {
-        let options = JobOptions { top: options.top.min(limits::SUMMARY_TOP_MAX as u32), ..options };
+    /// Cancels the jobs that read a text, a row or a table, so that it can be deleted.
+    pub(super) fn cancel_jobs_of(&mut self, at: Time, document: DocumentId, changes: &mut Vec<Change>) {
+        let table = self.state.catalogue.table_of_row(document);
+        while let Some(job) = self.running_job_of(document).or_else(|| self.running_job_in(table?..=table?)) {
+            self.set_job_state(job, JobState::Cancelled { at });
+            changes.push(Change::JobEnded(job));
+        }
+    }
+
+    pub(super) fn submit_job(&mut self, job: Job, changes: &mut Vec<Change>) -> Result<(), Rejection> {
+        let Job { id, ref documents, options, kind, .. } = job;
         if let Some(known) = self.state.jobs.get(&id) {
-            if known.documents != documents || known.options != options || known.kind != kind {
+            let has_same_rows = known.left_out == job.left_out || known.left_out == job.left_out.at_end();
+            if known.documents != *documents
+                || known.options != options
+                || known.kind != kind
+                || !has_same_rows
+            {
                 return Err(Rejection::OtherRequest);
             }
             // A deleted result is counted again for a client that repeats its request.
@@ -184,7 +211,7 @@ impl StateMachine {
             self.forget_outdated_counts(kind, options.mode, changes);
             self.limit_expendable_jobs(changes);
         }
-        self.insert_job(Job { id, documents, options, submitted_at: at, state: JobState::Running, kind, by });
+        self.insert_job(job);
         changes.push(Change::JobSubmitted(id));
         Ok(())
     }

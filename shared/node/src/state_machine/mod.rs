@@ -43,8 +43,8 @@ pub use programs::Programs;
 pub use quarantine::{Quarantine, Quarantined};
 pub use sessions::{Call, Sequence, SessionId, Sessions};
 pub use state::{
-    Author, Body, DeletedResult, Deletion, Document, Job, JobOptions, JobResult, JobState, MemberRecord,
-    Origin, Retention, State, TablePart, TableRange, WorkerShare,
+    Author, Body, DeletedResult, Deletion, Document, Job, JobOptions, JobResult, JobState, LeftOut,
+    MemberRecord, Origin, Retention, State, TablePart, TableRange, WorkerShare,
 };
 pub(crate) use texts::Lent;
 pub use uploaded::{NewText, Uploaded};

@@ -309,7 +309,7 @@ impl StateMachine {
 
     pub(super) fn set_job_state(&mut self, id: JobId, state: JobState) {
         if let Some(job) = self.take_job(id) {
-            self.insert_job(Job { state, ..job });
+            self.insert_job(Job { state, left_out: job.left_out.at_end(), ..job });
         }
     }
 }

@@ -16,6 +16,7 @@ use base::ids::{DocumentId, JobId, Kind, NodeId};
 use base::limits;
 use base::time::Time;
 use catalogue::Catalogue;
+use rows::RowSet;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use words::{CharacterCounts, Mode, Summary, TableReader, Totals};
@@ -198,7 +199,8 @@ pub enum Retention {
     Transient,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+/// A count. Its encoding is in [`migrate`](super::migrate), since earlier levels share it.
+#[derive(Clone, Debug, PartialEq)]
 pub struct Job {
     pub id: JobId,
     pub documents: Vec<DocumentId>,
@@ -208,9 +210,47 @@ pub struct Job {
     pub kind: JobKind,
     /// Who asked for it. Releases up to 0.2.0 (603609b) did not record that.
     pub by: Option<Author>,
+    pub left_out: LeftOut,
+}
+
+/// The rows that a job does not count, although it names their tables.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LeftOut {
+    #[default]
+    Nothing,
+    /// One set for each table that it counts in part.
+    Rows(Vec<RowSet>),
+    /// There were some. The job has ended, and the state would grow with each count if it kept them.
+    Forgotten,
+}
+
+impl LeftOut {
+    pub fn of(rows: Vec<RowSet>) -> LeftOut {
+        if rows.is_empty() { LeftOut::Nothing } else { LeftOut::Rows(rows) }
+    }
+
+    pub fn sets(&self) -> &[RowSet] {
+        match self {
+            LeftOut::Rows(sets) => sets,
+            LeftOut::Nothing | LeftOut::Forgotten => &[],
+        }
+    }
+
+    /// What a job keeps of this when it ends.
+    pub(super) fn at_end(&self) -> LeftOut {
+        match self {
+            LeftOut::Nothing => LeftOut::Nothing,
+            LeftOut::Rows(_) | LeftOut::Forgotten => LeftOut::Forgotten,
+        }
+    }
 }
 
 impl Job {
+    /// Whether it counts all rows of the tables that it names.
+    pub fn is_whole(&self) -> bool {
+        self.left_out == LeftOut::Nothing
+    }
+
     /// Whether this job, which lists the id of `text`, has counted that very text. An id that follows from a client's key is free
     /// again some time after its text was deleted, and a job can outlast that.
     pub fn has_read(&self, text: &Document) -> bool {

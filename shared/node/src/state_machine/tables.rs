@@ -227,7 +227,7 @@ impl StateMachine {
         Ok(())
     }
 
-    /// Like [`StateMachine::delete_row`], at a cost that does not depend on the number of rows. The caller has checked that no job reads them.
+    /// Like [`StateMachine::delete_row`], at a cost that does not depend on the number of rows. The caller has cancelled the jobs that read them.
     pub(super) fn delete_row_set(
         &mut self,
         at: Time,

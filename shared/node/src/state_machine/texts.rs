@@ -342,6 +342,7 @@ impl StateMachine {
         Ok(())
     }
 
+    /// No count holds up a deletion, so those that are running are cancelled.
     pub(super) fn delete_texts(
         &mut self,
         at: Time,
@@ -349,13 +350,9 @@ impl StateMachine {
         rows: &[RowSet],
         results: Results,
         changes: &mut Vec<Change>,
-    ) -> Result<(), Rejection> {
+    ) {
         for &document in ids.iter().chain(rows.iter().map(|set| &set.table)) {
-            let table = self.state.catalogue.table_of_row(document);
-            if let Some(job) = self.running_job_of(document).or_else(|| self.running_job_in(table?..=table?))
-            {
-                return Err(Rejection::DocumentInUse { document, job });
-            }
+            self.cancel_jobs_of(at, document, changes);
         }
 
         for &id in ids {
@@ -366,7 +363,6 @@ impl StateMachine {
         for set in rows {
             self.delete_row_set(at, set, results, changes);
         }
-        Ok(())
     }
 
     /// Erases those of these texts that are still expendable.

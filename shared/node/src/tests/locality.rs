@@ -153,7 +153,16 @@ fn no_count_builds_on_the_work_of_a_member_that_was_caught_even_after_its_pardon
 
     let options = JobOptions { mode: MODE, top: 1, verify: 3 };
     room.cluster
-        .ask(at, Request::SubmitJob { job: None, documents: room.ids(&[1]), options, kind: JobKind::Words })
+        .ask(
+            at,
+            Request::SubmitJob {
+                job: None,
+                documents: room.ids(&[1]),
+                options,
+                kind: JobKind::Words,
+                left_out: Vec::new(),
+            },
+        )
         .unwrap();
     room.cluster
         .wait("the quarantine", |cluster| cluster.node(at).state().quarantined.contains(room.nodes[1]));

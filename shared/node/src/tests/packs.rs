@@ -38,7 +38,10 @@ fn submit(
     kind: JobKind,
     options: JobOptions,
 ) -> JobId {
-    match cluster.ask(at, Request::SubmitJob { job: None, documents: ids.to_vec(), options, kind }) {
+    match cluster.ask(
+        at,
+        Request::SubmitJob { job: None, documents: ids.to_vec(), options, kind, left_out: Vec::new() },
+    ) {
         Ok(Reply::Job(job)) => job.id,
         other => panic!("{other:?}"),
     }

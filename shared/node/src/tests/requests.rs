@@ -121,11 +121,18 @@ fn rejections_give_their_reason() {
                 documents: vec![nothing],
                 options: OPTIONS,
                 kind: JobKind::Words,
+                left_out: Vec::new(),
             },
             ErrorCode::NotFound,
         ),
         (
-            Request::SubmitJob { job: None, documents: vec![], options: OPTIONS, kind: JobKind::Words },
+            Request::SubmitJob {
+                job: None,
+                documents: vec![],
+                options: OPTIONS,
+                kind: JobKind::Words,
+                left_out: Vec::new(),
+            },
             ErrorCode::BadRequest,
         ),
         (
@@ -134,6 +141,7 @@ fn rejections_give_their_reason() {
                 documents: vec![nothing; 200_000],
                 options: OPTIONS,
                 kind: JobKind::Words,
+                left_out: Vec::new(),
             },
             ErrorCode::TooLarge,
         ),
@@ -317,6 +325,7 @@ fn a_peer_may_forward_only_client_commands() {
             documents: vec![document.id],
             options: OPTIONS,
             kind: JobKind::Words,
+            left_out: Vec::new(),
         },
     ) {
         Ok(Reply::Job(job)) => job.id,

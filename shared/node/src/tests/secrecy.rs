@@ -75,15 +75,29 @@ fn private_texts_reach_a_contributor_neither_by_counts_nor_as_working_copies() {
     // A verified count needs a second member, and there is only the guest.
     let documents = vec![draft.id, essay.id, diary.id];
     let options = JobOptions { mode: Mode::Unicode, top: 20, verify: 2 };
-    let verified =
-        Request::SubmitJob { job: None, documents: documents.clone(), options, kind: JobKind::Words };
+    let verified = Request::SubmitJob {
+        job: None,
+        documents: documents.clone(),
+        options,
+        kind: JobKind::Words,
+        left_out: Vec::new(),
+    };
     assert_eq!(cluster.ask(server, verified).unwrap_err().code, ErrorCode::Conflict);
 
     // A slow count gives its first task to a tab.
     let options = JobOptions { verify: 1, ..options };
     let job = Job::slow_id([1; 4]);
     cluster
-        .ask(server, Request::SubmitJob { job: Some(job), documents, options, kind: JobKind::Words })
+        .ask(
+            server,
+            Request::SubmitJob {
+                job: Some(job),
+                documents,
+                options,
+                kind: JobKind::Words,
+                left_out: Vec::new(),
+            },
+        )
         .unwrap();
     cluster.run_for(4 * MINUTE);
     result(&mut cluster, server, job);
@@ -216,7 +230,13 @@ fn a_contributor_confirms_a_verified_result() {
     let text = super::stories::upload(&mut cluster, server, "zqshared ".repeat(100).as_bytes()).id;
 
     let (job, options) = (JobId::from_bytes([1; 10]), JobOptions { mode: Mode::Unicode, top: 20, verify: 2 });
-    let count = Request::SubmitJob { job: Some(job), documents: vec![text], options, kind: JobKind::Words };
+    let count = Request::SubmitJob {
+        job: Some(job),
+        documents: vec![text],
+        options,
+        kind: JobKind::Words,
+        left_out: Vec::new(),
+    };
     cluster.ask(server, count).unwrap();
     assert_eq!(result(&mut cluster, server, job).summary.totals.total, 100);
 }
@@ -260,7 +280,13 @@ fn a_contributor_cannot_have_private_texts_counted() {
     let private = [hand_in(&mut cluster, server, "zqessay"), temporary(&mut cluster, server, "zqdiary")];
     for text in private {
         let options = JobOptions { mode: Mode::Unicode, top: 20, verify: 1 };
-        let count = Request::SubmitJob { job: None, documents: vec![text.id], options, kind: JobKind::Words };
+        let count = Request::SubmitJob {
+            job: None,
+            documents: vec![text.id],
+            options,
+            kind: JobKind::Words,
+            left_out: Vec::new(),
+        };
         assert_eq!(cluster.ask(guest, count).unwrap_err().code, ErrorCode::NotFound);
     }
 

@@ -76,7 +76,13 @@ pub(super) fn submit(cluster: &mut Cluster, at: NodeId, documents: &[DocumentId]
     let options = JobOptions { mode, top: 20, verify: 1 };
     match cluster.ask(
         at,
-        Request::SubmitJob { job: None, documents: documents.to_vec(), options, kind: JobKind::Words },
+        Request::SubmitJob {
+            job: None,
+            documents: documents.to_vec(),
+            options,
+            kind: JobKind::Words,
+            left_out: Vec::new(),
+        },
     ) {
         Ok(Reply::Job(job)) => job.id,
         other => panic!("{other:?}"),

@@ -14,7 +14,13 @@ const TEXT_BYTES: usize = 40_000;
 
 fn request(documents: &[DocumentId], verify: u8) -> Request {
     let options = JobOptions { mode: Mode::Unicode, top: 20, verify };
-    Request::SubmitJob { job: None, documents: documents.to_vec(), options, kind: JobKind::Words }
+    Request::SubmitJob {
+        job: None,
+        documents: documents.to_vec(),
+        options,
+        kind: JobKind::Words,
+        left_out: Vec::new(),
+    }
 }
 
 fn verify(cluster: &mut Cluster, at: NodeId, document: DocumentId, verify: u8) -> JobId {

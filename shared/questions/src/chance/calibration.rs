@@ -2,16 +2,12 @@
 
 use crate::changes::{ChangeList, Changes, Direction};
 use crate::mentions::Mentions;
-use crate::row_groups::{GroupReader, RowList, Rows, SourceTable};
-use crate::testing::Strings;
+use crate::testing::{Memory, Row, Strings};
 use crate::trend::Trend;
-use crate::{Corpus, Error, Options, Question, Scan, Text};
+use crate::{Options, Question};
 use base::ids::{DocumentId, Hash};
 use base::rng::Rng;
-use base::time::Time;
-use bytes::Bytes;
-use rows::{Builder, Cell, GroupRecord};
-use search::Segment;
+use corpus::storage::RowList;
 use std::sync::Arc;
 use words::Mode;
 
@@ -24,75 +20,29 @@ const VOCABULARY: usize = 1000;
 type Post = (usize, String);
 
 /// A table with the field `step`.
-struct Posts {
-    rows: Rows,
-    groups: Vec<Bytes>,
-}
+struct Posts(Memory);
 
 impl Posts {
     fn new(posts: &[Post]) -> Posts {
-        let mut builder = Builder::new(str::to_owned);
-        let column = builder.column("step");
-        let mut full = Vec::new();
-        for ((step, text), number) in posts.iter().zip(2..) {
-            let cell = Cell { column, written: &step.to_string() };
-            full.extend(builder.push(text.as_bytes(), number, None, [cell].into_iter()));
-        }
+        let row = |(step, text): &Post| Row { name: None, cells: vec![step.to_string()], text: text.clone() };
+        let rows: Vec<Row> = posts.iter().map(row).collect();
 
-        let mut table = rows::Table::new(DocumentId::from_bytes([1; 10]), "posts.csv".to_owned());
-        let mut groups = Vec::new();
-        for group in full.into_iter().chain(builder.finish()) {
-            table.push(GroupRecord::default(), group.columns.into());
-            groups.push(group.texts.into());
-        }
-        let source = SourceTable { table, text_columns: Vec::new(), added_at: Time::ZERO, path: None };
-        let mut rows = Rows::new(Arc::new(RowList::new(vec![source])), &vec![true; posts.len()], &[]);
-        // Listing the id of each row would take most of the time.
-        rows.listed_max = 1;
-        Posts { rows, groups }
+        let mut store = Memory { selected: vec![true; rows.len()], ..Memory::default() };
+        let table = store.table(DocumentId::from_bytes([1; 10]), "posts.csv", &["step"], &rows, 1 << 20);
+        store.list = Arc::new(RowList::new(vec![table]));
+        Posts(store)
     }
 
     /// The headline of each word in a trend, and in its mentions.
     fn headlines(&self, words: &[String]) -> [Vec<String>; 2] {
         let trend = Trend { words: words.to_vec(), by: Some("step".into()), group: None };
-        let mentions = Mentions::new(trend.clone()).ask(self, &Options::default()).unwrap();
-        let tables = [trend.ask(self, &Options::default()).unwrap(), mentions.table];
+        let mentions = Mentions::new(trend.clone()).ask(&self.0, &Options::default()).unwrap();
+        let tables = [trend.ask(&self.0, &Options::default()).unwrap(), mentions.table];
         tables.map(|table| table.rows.into_iter().map(|row| row.headline).collect())
     }
 
     fn changes(&self) -> ChangeList {
-        Changes::by("step").ask(self, &Options::default()).unwrap()
-    }
-}
-
-impl Corpus for Posts {
-    type Error = Error;
-    type Count = words::Table;
-
-    fn mode(&self) -> Mode {
-        Mode::Words
-    }
-
-    fn scan<S, T>(
-        &self,
-        _: &Scan,
-        _: impl Fn(Option<usize>) -> S,
-        _: impl Fn(&S, &Segment) -> Result<(), Error>,
-        _: impl Fn(S) -> Result<T, Error>,
-    ) -> Result<Vec<(Text, T)>, Error> {
-        Ok(Vec::new())
-    }
-
-    fn field(&self, _: &str) -> Result<Vec<Option<String>>, Error> {
-        Ok(Vec::new())
-    }
-
-    fn rows(&self) -> Option<&Rows> {
-        Some(&self.rows)
-    }
-
-    fn read_groups(&self, groups: &[usize], read: GroupReader<'_>) -> Result<(), Error> {
-        read(&mut groups.iter().map(|group| (*group, self.groups[*group].clone())))
+        Changes::by("step").ask(&self.0, &Options::default()).unwrap()
     }
 }
 

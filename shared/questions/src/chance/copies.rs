@@ -1,8 +1,7 @@
 //! Keeps one of each set of equal texts as evidence. Retweets, spam and form letters were written only once.
 
-use crate::Content;
-use crate::row_groups::{Items, NONE};
 use base::rng::Rng;
+use corpus::{Content, NONE, Texts};
 
 /// Many people write the same short answer, such as "too expensive", without copying each other. Such an answer has at most this size, …
 const ANSWER_BYTES_MAX: u64 = 48;
@@ -24,15 +23,15 @@ struct Placed {
 }
 
 /// Takes the indexes of each step's texts, and returns the step of each text, or [`NONE`] if it is no evidence.
-pub fn leave_out(items: &Items<'_>, steps: &[&[usize]], is_ordered: bool) -> Vec<u32> {
-    let mut step_of = vec![NONE; items.len()];
+pub fn leave_out(all: &Texts, steps: &[&[usize]], is_ordered: bool) -> Vec<u32> {
+    let mut step_of = vec![NONE; all.len()];
     let mut before = vec![0];
     for (step, texts) in steps.iter().enumerate() {
         texts.iter().for_each(|text| step_of[*text] = step as u32);
         before.push(before[step] + texts.len());
     }
 
-    let mut suspects = suspects(items, &step_of);
+    let mut suspects = suspects(all, &step_of);
     suspects.sort_unstable();
     let mut sets: Vec<&[Placed]> = suspects.chunk_by(|one, next| one.content == next.content).collect();
     sets.retain(|equal| are_copies(equal, &before, is_ordered));
@@ -50,21 +49,21 @@ pub fn leave_out(items: &Items<'_>, steps: &[&[usize]], is_ordered: bool) -> Vec
 }
 
 /// The texts whose digests share a slot with another. Sorting all texts would take longer than searching them.
-fn suspects(items: &Items<'_>, step_of: &[u32]) -> Vec<Placed> {
-    let words = (items.len() * SLOTS_PER_TEXT / 64).next_power_of_two();
+fn suspects(all: &Texts, step_of: &[u32]) -> Vec<Placed> {
+    let words = (all.len() * SLOTS_PER_TEXT / 64).next_power_of_two();
     let slot_of =
         |content: Content| ((content.digest >> 6) as usize & (words - 1), 1 << (content.digest & 63));
 
     let mut taken = vec![0_u64; words];
     let mut shared = vec![0_u64; words];
-    items.for_each_content(|_, content| {
+    all.for_each_content(|_, content| {
         let (word, bit) = slot_of(content);
         shared[word] |= taken[word] & bit;
         taken[word] |= bit;
     });
 
     let mut suspects = Vec::new();
-    items.for_each_content(|text, content| {
+    all.for_each_content(|text, content| {
         let (word, bit) = slot_of(content);
         if shared[word] & bit != 0 && step_of[text] != NONE {
             suspects.push(Placed { content, step: step_of[text] as usize, text });

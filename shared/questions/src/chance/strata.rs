@@ -3,8 +3,8 @@
 //! A longer text is more likely to have any word, and its rate varies less. So texts are only compared with those of a similar length, or
 //! every word would rise when reviews get longer. The scores make up for the differences that remain.
 
-use crate::row_groups::NONE;
 use base::rng::Rng;
+use corpus::NONE;
 use std::ops::RangeInclusive;
 
 /// The bounds for the ratio of a stratum's longest text to its shortest. Narrow strata would leave few texts nothing to be compared with,

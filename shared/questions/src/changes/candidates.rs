@@ -1,9 +1,8 @@
 //! Chooses the words that are worth a test, from the word lists of a few dozen periods.
 
-use crate::budget::Pace;
-use crate::corpus::check_memory;
-use crate::row_groups::{Item, Items, count_by_class};
-use crate::{Corpus, Hidden};
+use crate::{Corpus, Error, Hidden, Options};
+use corpus::Pace;
+use corpus::tasks::Lists;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use words::{Entry, Table};
@@ -27,17 +26,16 @@ pub struct Candidates {
 type Hints = [f64; 4];
 
 /// `steps` has the indexes of the texts that count in each.
-pub fn find<C: Corpus>(
-    corpus: &C,
-    items: &Items<'_>,
-    of_texts: Vec<Table>,
-    steps: &[Vec<usize>],
-    hidden: &Hidden,
-) -> Result<Candidates, C::Error> {
-    let periods = word_lists(corpus, items, of_texts, steps)?;
+pub fn find(corpus: &Corpus<'_>, steps: &[Vec<usize>], options: &Options) -> Result<Candidates, Error> {
+    let joined: Vec<Vec<usize>> =
+        steps.chunks(steps.len().div_ceil(PERIODS_MAX)).map(<[_]>::concat).collect();
+    let classes = corpus.texts()?.classes(&joined);
+    let periods =
+        options.syntax(corpus).regrouped(corpus.run_by(&Lists::new(corpus, classes.len), &classes)?);
+
     let all = Table::merge(corpus.mode(), &periods);
-    let words = testable(&all, hidden);
-    check_memory(corpus, words.len() * periods.len() * size_of::<f64>())?;
+    let words = testable(&all, &options.hidden);
+    corpus.check_memory(words.len() * periods.len() * size_of::<f64>())?;
 
     let pace = Pace::new(corpus.budget());
     let mut counts: BTreeMap<&[u8], Vec<f64>> =
@@ -61,40 +59,6 @@ pub fn find<C: Corpus>(
         chosen.extend(ranked.iter().take(OF_EACH_KIND).map(|(word, _)| (*word).clone()));
     }
     Ok(Candidates { words: chosen.into_iter().collect(), tested: words.len() })
-}
-
-/// One for each period.
-fn word_lists<C: Corpus>(
-    corpus: &C,
-    items: &Items<'_>,
-    of_texts: Vec<Table>,
-    steps: &[Vec<usize>],
-) -> Result<Vec<Table>, C::Error> {
-    let joined = steps.chunks(steps.len().div_ceil(PERIODS_MAX));
-    let periods: Vec<Vec<usize>> = joined.map(<[_]>::concat).collect();
-
-    let mut of_rows = Vec::new();
-    if corpus.rows().is_some() {
-        of_rows = count_by_class(corpus, Some(&items.classes(periods.iter())), periods.len())?;
-        if let Some(forms) = corpus.syntax().groups {
-            of_rows.iter_mut().for_each(|table| *table = forms.regroup(table));
-        }
-    }
-
-    let mut of_rows = of_rows.into_iter();
-    let mut of_texts: Vec<Option<Table>> = of_texts.into_iter().map(Some).collect();
-    let mut lists = Vec::new();
-    for period in &periods {
-        corpus.budget().checkpoint()?;
-        let mut tables = Vec::from_iter(of_rows.next());
-        for index in period {
-            if let Item::Text(text) = items.item(*index) {
-                tables.extend(of_texts[text].take());
-            }
-        }
-        lists.push(Table::merge(corpus.mode(), &tables));
-    }
-    Ok(lists)
 }
 
 /// A year peaks in that year, so numbers say nothing. Other signs would be operators in a search.

@@ -2,9 +2,9 @@
 
 use super::irregular;
 use super::lemma_list::{self, invalid_list};
-use crate::budget::{Budget, Pace, build_once, cache_key};
 use crate::{Analysis, Error, ErrorKind};
 use base::ids::Hash;
+use corpus::{Budget, Pace, build_once, cache_key};
 use frostem::{Algorithm, Stemmer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

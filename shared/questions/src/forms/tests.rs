@@ -1,11 +1,11 @@
 use super::*;
-use crate::budget::Unlimited;
 use crate::collocates::Collocates;
 use crate::frequencies::Frequencies;
 use crate::keywords::{Compare, Compared, Reference};
 use crate::testing::{answer, ask, seeded};
 use crate::word_list::{Order, WordList};
 use crate::{Analysis, Common, Options};
+use corpus::Unlimited;
 use proptest::prelude::*;
 
 fn english() -> Analysis {
@@ -13,7 +13,7 @@ fn english() -> Analysis {
 }
 
 fn word_list() -> WordList {
-    WordList { prefix: String::new(), min: 1, order: Order::Count }
+    WordList { min: 1, order: Order::Count, ..WordList::default() }
 }
 
 const FAMILIES: [&[&str]; 5] =
@@ -48,7 +48,7 @@ proptest! {
             let uses = |form: &str| texts.iter().flatten().filter(|word| **word == form).count();
             let most = family.iter().map(|form| uses(form)).max().unwrap();
             let rows = list.words.iter().filter(|row| family.contains(&&*row.word));
-            let rows: Vec<_> = rows.map(|row| (row.count, row.texts, uses(&row.word))).collect();
+            let rows: Vec<_> = rows.map(|row| (row.count, row.texts.unwrap(), uses(&row.word))).collect();
             prop_assert_eq!(rows, Vec::from_iter((sum > 0).then_some((sum, range, most))));
 
             let together = texts.iter().map(|words| count(&words[1..])).sum::<u64>();

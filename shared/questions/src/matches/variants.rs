@@ -1,7 +1,7 @@
 //! Finds the words in which a reader would see a search word, although the word rules do not.
 
 use crate::Error;
-use crate::budget::Pace;
+use corpus::Pace;
 use search::Query;
 use std::collections::BTreeSet;
 use words::{Mode, Table, WordOptions, as_counted};

@@ -1,7 +1,8 @@
 use super::*;
-use crate::Analysis;
 use crate::frequencies::Frequencies;
 use crate::testing::{answer, ask, seeded};
+use crate::{Analysis, ErrorKind};
+use base::limits;
 use proptest::prelude::*;
 
 /// `@` stands for a chapter's text.

@@ -1,18 +1,17 @@
 //! Turns the texts of a trend into independent pieces of evidence, and tests each word on them.
 
-use super::Unit;
 use super::permutation::{self, Effect};
+use super::{Searched, Unit};
+use crate::Error;
 use crate::chance::copies;
 use crate::chance::strata::Strata;
-use crate::frequencies::Tally;
-use crate::row_groups::{self, Item, Items, NONE, Task};
-use crate::{Corpus, parts};
+use corpus::{NONE, Texts};
 use measures::Part;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 pub struct Evidence<'a> {
-    all: &'a Tally<'a>,
+    all: &'a Searched<'a>,
     is_ordered: bool,
     steps: usize,
     /// The step of each text, or [`NONE`] if it does not count.
@@ -27,27 +26,23 @@ pub struct Evidence<'a> {
 
 impl<'a> Evidence<'a> {
     /// `compared` has the indexes of the texts in each step or group.
-    pub fn new(all: &'a Tally<'a>, compared: &[&[usize]], is_ordered: bool, unit: Unit) -> Evidence<'a> {
-        let mut step_of = copies::leave_out(&all.items, compared, is_ordered);
-        let joined = join_parts(&all.items, compared, &mut step_of);
+    pub fn new(all: &'a Searched<'a>, compared: &[&[usize]], is_ordered: bool) -> Evidence<'a> {
+        let mut step_of = copies::leave_out(all.texts, compared, is_ordered);
+        let joined = join_parts(all.texts, compared, &mut step_of);
 
         let steps = compared.len();
         let mut evidence =
             Evidence { all, is_ordered, steps, step_of, joined, unmeasured: None, measured: None };
-        if unit == Unit::Texts {
-            evidence.unmeasured = Some(evidence.stratify(vec![1; all.items.len()]));
+        if all.unit == Unit::Texts {
+            evidence.unmeasured = Some(evidence.stratify(vec![1; all.texts.len()]));
         }
         evidence
     }
 
     /// Returns the effect of a term, if it is significant. `shown` has the figures of the table for each step.
-    pub fn test<C: Corpus>(
-        &mut self,
-        corpus: &C,
-        term: usize,
-        shown: &[Part],
-    ) -> Result<Option<Effect>, C::Error> {
-        let hits = &self.all.hits[term];
+    pub fn test(&mut self, term: usize, shown: &[Part]) -> Result<Option<Effect>, Error> {
+        let hits = &self.all.tallied.hits[term];
+        let corpus = self.all.corpus;
         let is_ordered = self.is_ordered;
         let test = |strata: &Strata, hits: &[(usize, u64)]| {
             permutation::test(strata, hits, shown, is_ordered, corpus.budget())
@@ -63,22 +58,10 @@ impl<'a> Evidence<'a> {
 
         let strata = match self.measured.take() {
             Some(strata) => strata,
-            None => self.stratify(self.lengths(corpus)?),
+            None => self.stratify(self.all.tallied.sizes(corpus)?.to_vec()),
         };
         let hits = self.of_wholes(hits);
-        Ok(test(self.measured.insert(strata), &hits)?)
-    }
-
-    /// The number of words in each text. A search for mentions has not counted those of rows.
-    fn lengths<C: Corpus>(&self, corpus: &C) -> Result<Vec<u64>, C::Error> {
-        let mut lengths = self.all.words.clone();
-        if self.unmeasured.is_some() {
-            let task = Task::Tally { patterns: Vec::new(), words: Vec::new(), needs_sizes: true };
-            for (index, words) in row_groups::run(corpus, &task, None)?.sizes {
-                lengths[index as usize] = words.into();
-            }
-        }
-        Ok(lengths)
+        test(self.measured.insert(strata), &hits)
     }
 
     fn stratify(&self, mut lengths: Vec<u64>) -> Strata {
@@ -102,19 +85,16 @@ impl<'a> Evidence<'a> {
 }
 
 /// The chapters of a novel are not independent, so the first in each step stands for the others. Returns those, each with the first.
-fn join_parts(items: &Items<'_>, steps: &[&[usize]], step_of: &mut [u32]) -> BTreeMap<usize, usize> {
+fn join_parts(all: &Texts, steps: &[&[usize]], step_of: &mut [u32]) -> BTreeMap<usize, usize> {
     let mut joined = BTreeMap::new();
-    if items.texts.iter().all(|text| parts::locate(&text.id).is_none()) {
+    if !all.are_parts() {
         return joined;
     }
 
-    let whole = |index: usize| match items.item(index) {
-        Item::Text(text) => parts::locate(&items.texts[text].id).map(|(text, _)| text),
-        Item::Row(_) => None,
-    };
+    let whole = |index: usize| all.part(index).map(|part| part.whole);
     for texts in steps {
         let counted: Vec<usize> = texts.iter().copied().filter(|text| step_of[*text] != NONE).collect();
-        for parts in counted.chunk_by(|one, next| whole(*one).is_some() && whole(*one) == whole(*next)) {
+        for parts in counted.chunk_by(|one, next| whole(*one) == whole(*next)) {
             for part in &parts[1..] {
                 joined.insert(*part, parts[0]);
                 step_of[*part] = NONE;

@@ -7,8 +7,8 @@ use super::deck::decks;
 use super::headline::{has_higher_rate, sum};
 use crate::chance::SIGNIFICANCE;
 use crate::chance::strata::{Score, Strata, Stratum, Test};
-use crate::{Budget, Error};
 use base::rng::Rng;
+use corpus::{Budget, Error};
 use measures::Part;
 use std::ops::Range;
 

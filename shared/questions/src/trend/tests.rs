@@ -1,25 +1,32 @@
 use super::*;
-use crate::budget::Unlimited;
+use crate::Analysis;
 use crate::chance::strata::{Strata, Test};
-use crate::row_groups::Items;
-use crate::testing::{Strings, ask};
-use crate::{Analysis, Text};
+use crate::testing::{Memory, ask};
 use base::rng::Rng;
+use corpus::tasks::Tallied;
+use corpus::{Open as _, Text, Unlimited};
 
 /// One text a year from 1900 on, with its words and hits. With `parties`, the texts take turns.
 fn trend(texts: &[(u64, u64)], parties: Option<usize>) -> TrendTable {
     let question =
         Trend { words: vec!["w".into()], by: Some("year".into()), group: parties.map(|_| "party".into()) };
-    let years = (0..texts.len()).map(|at| Some((1900 + at).to_string())).collect();
-    let parties = parties
-        .map(|parties| (0..texts.len()).map(|at| Some(["A", "B", "C"][at % parties].into())).collect());
-    let all = Tally {
-        items: Items { texts: vec![Text::default(); texts.len()], rows: None },
-        words: texts.iter().map(|(words, _)| *words).collect(),
-        hits: vec![texts.iter().map(|(_, hits)| *hits).enumerate().collect()],
+    let text = |at: usize| {
+        let party = parties.map(|parties| ("party".to_owned(), ["A", "B", "C"][at % parties].to_owned()));
+        let fields = party.into_iter().chain([("year".to_owned(), (1900 + at).to_string())]).collect();
+        (Text { fields: std::sync::Arc::new(fields), ..Text::default() }, String::new())
     };
-    let fields = [Some(Field::plain(years)), parties.map(Field::plain)];
-    question.table(&Strings(Mode::Words, &[]), &all, &fields, Unit::Words).unwrap()
+    let store = Memory { singles: (0..texts.len()).map(text).collect(), ..Memory::default() };
+
+    // Writing the texts out would take most of the time, so the search is left out.
+    let hits = texts.iter().map(|(_, hits)| *hits).enumerate().collect();
+    let tallied = Tallied::new(vec![hits], texts.iter().map(|(words, _)| *words).collect());
+    let table = |corpus: &Corpus<'_>| {
+        let sizes = tallied.sizes(corpus)?.into();
+        let all = Searched { corpus, texts: corpus.texts()?, tallied: &tallied, unit: Unit::Words, sizes };
+        let fields = question.fields().map(|name| name.map(|name| Field::read(corpus, name).unwrap()));
+        question.table(&all, &Options::default(), &fields)
+    };
+    store.open(table).unwrap()
 }
 
 /// Texts of very different lengths, whose rates differ up to a hundredfold by chance.

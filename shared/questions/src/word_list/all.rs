@@ -1,7 +1,7 @@
 //! The whole word list. It is kept in a compact form, and expanded one page at a time.
 
-use super::spread::Spread;
 use super::{FrequencyList, Order, Selection};
+use corpus::tasks::Spreads;
 use words::{ByCount, Entry, Table};
 
 /// Small, so that the allocator reuses a page's memory instead of returning it to the system each time.
@@ -28,7 +28,7 @@ pub fn for_each_shown(table: &Table, selection: &Selection, each: &mut dyn FnMut
 
 impl AllWords {
     /// `selection` must be of a first page. If there are several texts, `spread` has each word that it shows.
-    pub fn of(table: &Table, mut spread: Spread, selection: &Selection) -> AllWords {
+    pub fn of(table: &Table, mut spread: Spreads, selection: &Selection) -> AllWords {
         let totals = table.totals();
         if spread.texts <= 1 {
             spread.words.clear();
@@ -108,15 +108,18 @@ mod tests {
                 ("x", 1, Order::Count),
                 ("", 1, Order::Bytes),
             ] {
-                let question = WordList { prefix: prefix.into(), min, order };
+                let question = WordList { prefix: prefix.into(), min, order, ..WordList::default() };
                 let corpus = Strings(Mode::Words, texts);
                 let mut options = Options { limit: usize::MAX, ..Options::default() };
                 options.hidden.add(Mode::Words, b"and");
-                let joined = question.ask_for_all(&corpus, &options, |mut all, more| {
-                    more.for_each(|page| all.append(page));
-                    all
-                });
-                assert_eq!(joined, question.ask(&corpus, &options), "{question:?} of {texts:?}");
+                let mut joined = None;
+                let take: crate::Take<'_, FrequencyList> = &mut |mut all, more| {
+                    more.for_each(|page| all.append(page.unwrap()));
+                    joined = Some(all);
+                };
+                corpus::Open::open(&corpus, |corpus| question.answer_in_pages(corpus, &options, take))
+                    .unwrap();
+                assert_eq!(joined, question.ask(&corpus, &options).ok(), "{question:?} of {texts:?}");
             }
         }
     }

@@ -1,8 +1,9 @@
 //! Selects a page of words in alphabetical order. Tables are stored in byte order, so each page takes a pass over the table.
 
 use super::{Order, Rank, Selected, Selection};
-use crate::Count;
+use crate::Error;
 use base::limits;
+use corpus::Count;
 use search::collation::compare_words;
 use std::cmp::Ordering;
 use std::ops::ControlFlow;
@@ -32,14 +33,14 @@ impl Order {
 
 impl Selection {
     /// Returns the first `limit` words of a count, alphabetically or with ties in that order.
-    pub fn collated<C: Count>(&self, count: &C, limit: usize) -> Result<Selected, C::Error> {
+    pub fn collated(&self, count: &dyn Count, limit: usize) -> Result<Selected, Error> {
         let after = self.after.map(|after| row_at(count, after)).transpose()?;
         let compare =
             |one: &Row, other: &Row| self.order.compare((&one.0, one.1.count), (&other.0, other.1.count));
         // `bound` is a word that is known to be on a later page.
         let mut rows = Vec::new();
         let mut bound = None;
-        count.for_each_from(&self.prefix, 0, |entry| {
+        count.for_each_from(&self.prefix, 0, &mut |entry| {
             let is = |row: &Option<Row>, order| {
                 row.as_ref().is_none_or(|(word, rank)| {
                     self.order.compare((entry.word, entry.count), (word, rank.count)) == order
@@ -71,9 +72,9 @@ impl Selection {
 }
 
 /// Looks up the word of a cursor.
-fn row_at<C: Count>(count: &C, rank: Rank) -> Result<Row, C::Error> {
+fn row_at(count: &dyn Count, rank: Rank) -> Result<Row, Error> {
     let mut word = Vec::new();
-    count.for_each_from(b"", rank.offset, |entry| {
+    count.for_each_from(b"", rank.offset, &mut |entry| {
         entry.word.clone_into(&mut word);
         if entry.offset < rank.offset { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     })?;

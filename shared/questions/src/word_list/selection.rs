@@ -1,7 +1,8 @@
 //! Selects a page of words from a table in byte order, in one pass, in memory that depends only on the page.
 
 use super::Order;
-use crate::{Count, Error, Hidden, invalid_cursor};
+use crate::{Error, Hidden, invalid_cursor};
+use corpus::Count;
 use std::fmt;
 use std::ops::ControlFlow;
 use std::str::FromStr;
@@ -56,8 +57,17 @@ pub struct Selection {
 }
 
 impl Selection {
+    /// Returns the first `limit` words of a count. Ties are in alphabetical order, unless the count is too large for that.
+    pub fn page(&self, count: &dyn Count, limit: usize) -> Result<Selected, Error> {
+        if self.order.is_collated(count.totals().unique) {
+            self.collated(count, limit)
+        } else {
+            self.uncollated(count, limit)
+        }
+    }
+
     /// Returns the first `limit` words of a count, with bytes in place of the alphabet.
-    pub fn uncollated<C: Count>(&self, count: &C, limit: usize) -> Result<Selected, C::Error> {
+    pub fn uncollated(&self, count: &dyn Count, limit: usize) -> Result<Selected, Error> {
         if let Some(shortcut) = self.shortcut()
             && let full @ (_, Some(_)) = shortcut.uncollated(count, limit)?
         {
@@ -65,7 +75,7 @@ impl Selection {
         }
 
         let mut selector = self.first(limit);
-        count.for_each_from(&self.prefix, self.offset(), |entry| selector.offer(entry))?;
+        count.for_each_from(&self.prefix, self.offset(), &mut |entry| selector.offer(entry))?;
         Ok(selector.finish())
     }
 

@@ -5,8 +5,8 @@
 
 use base::ids::Hash;
 use base::paths::{are_alike, last_part};
+use corpus::storage::{RowList, Slot, SourceTable, Standing};
 use questions::fields::{is_same_field, value_of};
-use questions::row_groups::{RowList, Slot, SourceTable, Standing};
 use rows::{CopiedRows, Digest, Values, serial_of};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

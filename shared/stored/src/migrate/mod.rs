@@ -14,10 +14,10 @@ use crate::{Catalogue, Cluster, ServiceResult};
 use base::ids::DocumentId;
 use catalogue::migrate::Comparison;
 use catalogue::{BATCH_MAX, Edit, Rights};
+use corpus::storage::{RowList, SourceTable};
 use node::api::Request;
 use node::identities::Identities;
 use node::state_machine::Document;
-use questions::row_groups::{RowList, SourceTable};
 use std::collections::BTreeSet;
 
 /// The comparison of a text takes about twenty bytes.

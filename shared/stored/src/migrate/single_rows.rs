@@ -2,18 +2,18 @@
 
 use crate::Catalogue;
 use crate::chosen::AllFields;
-use crate::names::Names;
+use crate::names_of;
 use crate::tables::{NewTable, StoredTable};
 use base::ids::DocumentId;
 use base::paths::{are_alike, last_part};
 use catalogue::identity::{Candidate, Doubt, Evidence, InDoubt, Intent};
 use catalogue::migrate::is_named_after_field;
 use catalogue::{Placement, Rights};
+use corpus::storage::{RowList, SourceTable};
 use node::identities::Identities;
 use node::state_machine::migrate::FIRST_LABELLING_READER;
 use node::state_machine::{Document, Retention};
 use questions::fields::{is_same_field, value_of};
-use questions::row_groups::{RowList, SourceTable};
 use rows::labels::Label;
 use rows::{Columns, Digest, Row, Table, Tally};
 use std::collections::{BTreeMap, BTreeSet};
@@ -150,7 +150,7 @@ pub(super) fn equal_rows(
     }
 
     let list = RowList::new(sources.to_vec());
-    let names = Names::of(singles.iter().copied());
+    let names = names_of(singles.iter().copied());
     for slot in list.with_ends(&singles.iter().map(|text| last_part(&text.name)).collect::<Vec<_>>()) {
         let (table, row) = list.row(slot);
         let name = table.name_of(row);
@@ -164,7 +164,13 @@ pub(super) fn equal_rows(
                 && identities.table(text.id).is_some_and(|origin| may_mean(&origin.label, label, &table.name))
                 && own.all(|(name, value)| value_of(&cells, name).is_none_or(|cell| cell == value))
         };
-        found.extend(names.with_end(&name).filter(is_equal).map(|text| (text.id, table.id_of(row))));
+        found.extend(
+            names
+                .with_end(&name)
+                .map(|named| named.value)
+                .filter(is_equal)
+                .map(|text| (text.id, table.id_of(row))),
+        );
     }
     found
 }

@@ -51,6 +51,7 @@ fn names(catalogue: &Catalogue) -> Vec<&str> {
 
 fn job(texts: &[u8], by: NodeId) -> Job {
     Job {
+        left_out: Default::default(),
         id: JobId::from_bytes([1; 10]),
         documents: texts.iter().copied().map(id).collect(),
         options: JobOptions { mode: Mode::default(), top: 10, verify: 1 },

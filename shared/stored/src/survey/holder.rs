@@ -1,47 +1,34 @@
 //! Answers the probes of questions from this member's store.
 
 use bytes::Bytes;
+use corpus::Budget;
+use corpus::Error;
+use corpus::storage::{Holder, Run, answer};
 use node::ComputeError;
 use node::compute::server::Holding;
-use questions::Budget;
-use questions::survey::{Holder, Run, answer};
 use words::Extract;
 
 /// The [`Surveyor`](node::compute::server::Surveyor) of all questions.
 pub fn findings(holding: &mut Holding<'_>, budget: &dyn Budget) -> Result<Vec<u8>, ComputeError> {
     let survey = holding.survey;
-    let runs: Vec<Run> =
-        holding.runs.iter().map(|run| Run::new(run.text as usize, run.bytes.clone(), run.is_last)).collect();
-    let findings = answer(survey.mode, &survey.probe, &runs, &mut Store { holding, budget });
+    let runs = holding.runs.iter().map(|run| Run {
+        number: run.text,
+        bytes: run.bytes.clone(),
+        is_last: run.is_last,
+    });
+    let runs: Vec<Run> = runs.collect();
+    let findings = answer(survey.mode, &survey.probe, &runs, &mut Store(holding), budget);
 
     // A cancelled task says nothing about the probe: another server may answer it.
     budget.checkpoint().map_err(|error| ComputeError::Unable(error.message))?;
-    findings.map_err(|Failure(error)| error)
+    findings.map_err(|error| error.cause().cloned().unwrap_or(ComputeError::Impossible(error.message)))
 }
 
-struct Store<'a, 'b> {
-    holding: &'a mut Holding<'b>,
-    budget: &'a dyn Budget,
-}
-
-struct Failure(ComputeError);
-
-impl From<questions::Error> for Failure {
-    fn from(error: questions::Error) -> Failure {
-        Failure(ComputeError::Impossible(error.message))
-    }
-}
+struct Store<'a, 'b>(&'a mut Holding<'b>);
 
 impl Holder for Store<'_, '_> {
-    type Error = Failure;
-    type Chunk = Bytes;
-
-    fn budget(&self) -> &dyn Budget {
-        self.budget
-    }
-
-    fn chunk(&mut self, run: usize, number: usize) -> Result<Option<Bytes>, Failure> {
-        self.holding.chunk(&self.holding.runs[run], number).map_err(Failure)
+    fn chunk(&mut self, run: usize, number: usize) -> Result<Option<Bytes>, Error> {
+        self.0.chunk(&self.0.runs[run], number).map_err(Error::of_storage)
     }
 
     fn extracts(
@@ -49,7 +36,7 @@ impl Holder for Store<'_, '_> {
         run: usize,
         words: Option<&[Vec<u8>]>,
         with_pairs: bool,
-    ) -> Result<Option<Vec<Extract>>, Failure> {
-        self.holding.extracts(&self.holding.runs[run], words, with_pairs).map_err(Failure)
+    ) -> Result<Option<Vec<Extract>>, Error> {
+        self.0.extracts(&self.0.runs[run], words, with_pairs).map_err(Error::of_storage)
     }
 }

@@ -1,12 +1,12 @@
 //! Has the holders of stored texts answer a question's probe, in waves whose findings fit into memory.
 
-use crate::ServiceResult;
 use crate::tables::Tables;
+use crate::{Selected, ServiceResult};
 use base::limits;
-use node::api::{Reply, Request};
+use corpus::storage::{Order, Pieces, Take};
+use node::api::{ErrorCode, Reply, Request};
 use node::compute::server::{Survey, TextRun};
 use node::state_machine::Document;
-use questions::survey::{Order, Take};
 
 /// The expected findings of a wave. They may all be in the relay's queue for this member at once.
 const WAVE_FINDINGS_BYTES: u64 = limits::BULK_QUEUE_BYTES_MAX as u64 / 2;
@@ -30,18 +30,35 @@ const SEARCHED_RUNS_MIN: usize = 32;
 pub trait Asker {
     /// Waits for memory for findings of this size, and then for the node's reply.
     fn ask(&self, survey: Request, findings_bytes: usize) -> ServiceResult<Reply>;
+
+    /// Whether servers run on other machines. The nodes of one share its cores, and have nothing to gain from sending each other findings.
+    fn has_other_machines(&self) -> bool;
 }
 
-/// See [`questions::Corpus::survey`].
-pub fn survey(
-    asker: &dyn Asker,
-    documents: &[Document],
-    order: &Order,
-    take: Take<'_>,
-) -> ServiceResult<bool> {
+/// See [`corpus::storage::Holders::survey`].
+pub fn survey(asker: &dyn Asker, selected: &Selected, order: &Order, take: Take<'_>) -> ServiceResult<bool> {
     if order.probe.len() > limits::CALL_BYTES_MAX / 2 {
         return Ok(false);
     }
+    let outcome = match &order.pieces {
+        Pieces::Texts { texts, page_start } => {
+            let runs = runs(&selected.documents, texts, order.reads_tables, *page_start);
+            survey_texts(asker, runs, order, page_start.is_some(), take)
+        }
+        Pieces::Groups(groups) => survey_rows(asker, &selected.tables, groups, order, take),
+    };
+
+    // The holders no longer know a text that has been deleted, but the asker may still have it.
+    outcome.or_else(|error| if error.code == ErrorCode::NotFound { Ok(false) } else { Err(error) })
+}
+
+fn survey_texts(
+    asker: &dyn Asker,
+    runs: Vec<(TextRun, u64)>,
+    order: &Order,
+    may_stop: bool,
+    take: Take<'_>,
+) -> ServiceResult<bool> {
     let task_bytes = if order.reads_tables && order.findings_bytes > FEW_WORDS_BYTES {
         TABLES_TASK_BYTES
     } else {
@@ -49,8 +66,8 @@ pub fn survey(
     };
     let survey = Survey::new(order.mode, order.probe.clone().into(), order.reads_tables, task_bytes);
 
-    let mut runs = runs(documents, order).into_iter().peekable();
-    let mut wave_bytes = if order.may_stop { FIRST_WAVE_BYTES } else { WAVE_BYTES_MAX };
+    let mut runs = runs.into_iter().peekable();
+    let mut wave_bytes = if may_stop { FIRST_WAVE_BYTES } else { WAVE_BYTES_MAX };
     while runs.peek().is_some() {
         let mut wave = Vec::new();
         let mut text_bytes = 0;
@@ -78,9 +95,15 @@ pub fn survey(
 }
 
 /// The same for row groups, which an order names in one wave.
-pub fn survey_rows(asker: &dyn Asker, tables: &Tables, order: &Order, take: Take<'_>) -> ServiceResult<bool> {
+fn survey_rows(
+    asker: &dyn Asker,
+    tables: &Tables,
+    groups: &[usize],
+    order: &Order,
+    take: Take<'_>,
+) -> ServiceResult<bool> {
     let mut runs = Vec::new();
-    for group in &order.texts {
+    for group in groups {
         let (table, number) = tables.rows.place_of(*group);
         let stored = &tables.stored[table];
         let chunks = stored.text_chunks(number);
@@ -94,9 +117,6 @@ pub fn survey_rows(asker: &dyn Asker, tables: &Tables, order: &Order, take: Take
             chunks.start as u32..chunks.end as u32,
         ));
     }
-    if order.probe.len() > limits::CALL_BYTES_MAX / 2 {
-        return Ok(false);
-    }
 
     let findings_bytes = order.findings_bytes as usize * runs.len();
     let survey = Survey::new(order.mode, order.probe.clone().into(), false, ROWS_TASK_BYTES);
@@ -108,28 +128,33 @@ pub fn survey_rows(asker: &dyn Asker, tables: &Tables, order: &Order, take: Take
 }
 
 /// The runs in the order in which they are surveyed, with their sizes.
-fn runs(documents: &[Document], order: &Order) -> Vec<(TextRun, u64)> {
-    let all_chunks: usize = order.texts.iter().map(|text| documents[*text].blocks.len()).sum();
+fn runs(
+    documents: &[Document],
+    texts: &[(usize, u32)],
+    reads_tables: bool,
+    page_start: Option<u64>,
+) -> Vec<(TextRun, u64)> {
+    let all_chunks: usize = texts.iter().map(|(text, _)| documents[*text].blocks.len()).sum();
     let searched_chunks = (all_chunks / SEARCHED_RUNS_MIN).next_power_of_two().min(limits::PLACED_CHUNKS);
-    let run_chunks = if order.reads_tables { limits::RUN_CHUNKS_MAX } else { searched_chunks };
+    let run_chunks = if reads_tables { limits::RUN_CHUNKS_MAX } else { searched_chunks };
 
-    let mut texts = order.texts.clone();
-    if order.reads_tables {
+    let mut texts = texts.to_vec();
+    if reads_tables {
         // The tables of small texts are shelved by this hash, and each shelf should be read by one wave.
-        texts.sort_by_cached_key(|text| documents[*text].blocks.first().map(|block| block.hash));
+        texts.sort_by_cached_key(|(text, _)| documents[*text].blocks.first().map(|block| block.hash));
     }
 
     let mut runs = Vec::new();
-    let mut start = order.start;
-    for text in texts {
+    let mut start = page_start.unwrap_or(0);
+    for (text, number) in texts {
         let Document { id, blocks, .. } = &documents[text];
         // It starts one chunk early, for the left context of a hit.
         let mut first = chunks_before(&documents[text], std::mem::take(&mut start)).saturating_sub(1);
         while first < blocks.len() {
-            let length = if order.may_stop && runs.len() < SEARCHED_RUNS_MIN { 1 } else { run_chunks };
+            let length = if page_start.is_some() && runs.len() < SEARCHED_RUNS_MIN { 1 } else { run_chunks };
             let end = (first + 1).next_multiple_of(length).min(blocks.len());
             let bytes = blocks[first..end].iter().map(|block| u64::from(block.bytes)).sum();
-            runs.push((TextRun::new(text as u32, *id, first as u32..end as u32), bytes));
+            runs.push((TextRun::new(number, *id, first as u32..end as u32), bytes));
             first = end;
         }
     }

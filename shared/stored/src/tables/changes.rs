@@ -1,6 +1,6 @@
 //! Versions of a table that need no file: edits that go into its blocks, and rows that take the place of others.
 
-use super::import::{have_same_columns, versions_of};
+use super::import::have_same_columns;
 use super::writing::{ATTEMPTS_MAX, Draft, Writer};
 use super::{ColumnCache, Tables};
 use crate::{Catalogue, Cluster, ServiceResult, request_error};
@@ -8,10 +8,10 @@ use api::OtherVersions;
 use base::ids::DocumentId;
 use base::paths::are_alike;
 use catalogue::Rights;
+use corpus::storage::Standing;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{FIELDS_MAX, Retention, TextFields};
 use questions::fields::is_same_field;
-use questions::row_groups::Standing;
 use rows::{Leaving, Pairing, Retired, RowEdit, Table, Tally, is_in_table};
 use std::collections::BTreeSet;
 
@@ -210,7 +210,7 @@ pub async fn make_current<C: Cluster>(
             supersede(cluster, cache, [rival, id], (rights, Leaving::UnlessMost), &mut tally).await?;
         }
     }
-    Ok(versions_of(tally))
+    Ok(OtherVersions::of_texts(tally.replaced, tally.kept))
 }
 
 /// `earlier` are rows of one table, each with its current version. Returns the rows that they have replaced.

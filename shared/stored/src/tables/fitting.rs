@@ -1,7 +1,7 @@
 //! Fits the cells of a file to the limits of fields. An unfit value costs only its own row that field.
 
-use crate::names::some_of;
 use crate::{ServiceResult, request_error};
+use corpus::selection::some_of;
 use node::api::ErrorCode;
 use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX};
 use questions::fields::{is_same_field, normalised};

@@ -68,8 +68,6 @@ impl FromDownload {
 #[derive(Debug)]
 pub struct Imported {
     pub table: DocumentId,
-    /// The file's rows in their order, and whether each was stored already. Empty if there are too many for an answer.
-    pub rows: Vec<(DocumentId, bool)>,
     pub is_unchanged: bool,
     /// Whether nothing was stored, because a person has deleted this table from its project.
     pub is_withdrawn: bool,
@@ -328,7 +326,8 @@ impl<C: Cluster> Import<C> {
         notes.extend(notes_on(&tally));
         imported.notes = notes;
         imported.trashed = tally.trashed;
-        imported.versions = versions_of(tally);
+        imported.versions.replaced_rows = tally.replaced.len();
+        imported.versions.kept_rows = tally.kept.len();
         Ok(Ok(imported))
     }
 
@@ -355,19 +354,12 @@ impl<C: Cluster> Import<C> {
         let mut same = tables.stored.iter().filter(is_same).filter_map(|stored| tables.table(stored.text.id));
         let table = same.find(|table| self.pairing.has_only_texts_of(table))?;
 
-        let current = table.rows().filter(|row| table.retirement(*row).is_none());
-        let mut rows: Vec<_> =
-            current.map(|row| (table.id_of(row), true)).take(limits::DOCUMENTS_MAX + 1).collect();
-        if rows.len() > limits::DOCUMENTS_MAX {
-            rows.clear();
-        }
         let versions = OtherVersions::default();
         let notes = vec![
             "the room has this table already, and keeps its own fields; to get those of the download, delete the table first".to_owned(),
         ];
         Some(Imported {
             table: table.id,
-            rows,
             is_unchanged: true,
             is_withdrawn: false,
             versions,
@@ -430,10 +422,8 @@ impl<C: Cluster> Import<C> {
             && tally.replaced.is_empty()
             && tally.trashed == 0
             && counted_rows(&table) == before;
-        let listed = rows.iter().filter(|_| rows.len() <= limits::DOCUMENTS_MAX);
         let imported = Imported {
             table: table.id,
-            rows: listed.map(|(row, was_stored)| (table.id_of(*row), *was_stored)).collect(),
             is_unchanged,
             is_withdrawn: false,
             versions: OtherVersions::default(),
@@ -484,11 +474,4 @@ pub(super) fn notes_on(tally: &Tally) -> impl Iterator<Item = String> {
         format!("left out: {rows} that somebody has deleted in the room, and that the file still has")
     });
     left_behind.chain(overwritten).chain(left_out)
-}
-
-/// Each list is cut to the length that an answer can have.
-pub(super) fn versions_of(Tally { mut replaced, mut kept, .. }: Tally) -> OtherVersions {
-    replaced.truncate(limits::DOCUMENTS_MAX);
-    kept.truncate(limits::DOCUMENTS_MAX);
-    OtherVersions { replaced, kept }
 }

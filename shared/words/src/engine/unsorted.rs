@@ -6,6 +6,7 @@
 
 use super::keys::Keys;
 use super::{WordCounts, WordMap};
+use crate::mode::Mode;
 
 /// Words with their counts. The encoding is valid only for the program that wrote it.
 #[derive(Clone, Debug, Default)]
@@ -55,6 +56,36 @@ fn put_keys<K: super::keys::Key, const BYTES: usize>(
 }
 
 impl Unsorted {
+    /// Decodes the counts, which were made in this mode. They have no sums.
+    ///
+    /// # Panics
+    ///
+    /// If the bytes were not written by [`WordCounts::unsorted`].
+    pub fn to_counts(&self, mode: Mode) -> WordCounts {
+        let mut map = WordMap::new();
+        let mut rest = &self.0[..];
+
+        // The words are in the order of their slots, and would crowd the first slots of a smaller map.
+        let short = number(&mut rest) as usize;
+        map.short = Keys::with_capacity(short);
+        for _ in 0..short {
+            map.short.add(number(&mut rest), u32::from_le_bytes(take(&mut rest)).into());
+        }
+        let middle = number(&mut rest) as usize;
+        map.middle = Keys::with_capacity(middle);
+        for _ in 0..middle {
+            let key = [number(&mut rest), number(&mut rest)];
+            map.middle.add(key, u32::from_le_bytes(take(&mut rest)).into());
+        }
+
+        while !rest.is_empty() {
+            let bytes = number(&mut rest) as usize;
+            let word = rest.split_off(..bytes).expect("the counts are complete");
+            map.add(word, number(&mut rest));
+        }
+        WordCounts { lists: vec![map], ..WordCounts::empty(mode) }
+    }
+
     /// For each word that `map` has too, calls `each` with its value there and its count here.
     ///
     /// # Panics

@@ -158,7 +158,7 @@ impl FakeCluster {
             Request::ReadBlock { block } => {
                 self.blocks.get(&block.hash).cloned().map(Reply::Block).ok_or_else(not_found)
             }
-            Request::SubmitJob { job, documents, options, kind } => {
+            Request::SubmitJob { job, documents, options, kind, .. } => {
                 self.submit(job, documents, options, kind)
             }
             Request::ListJobs => Ok(Reply::Jobs(self.jobs.values().cloned().collect())),
@@ -280,6 +280,7 @@ impl FakeCluster {
         }
         let id = job.unwrap_or_else(|| JobId::random(&mut self.rng));
         let job = Job {
+            left_out: Default::default(),
             id,
             documents,
             options,

@@ -24,7 +24,7 @@ async fn refusal(server: &Server, method: &str, path: &str, shown: Option<&str>)
 
 /// A new route is added here, by somebody who has thought about what it gives away.
 const ROUTES_BY_PERMISSION: [&str; 6] = [
-    "contribute: delete documents/{document}, delete jobs/{job}, get /metrics, \
+    "contribute: delete documents/{document}, delete jobs/{job}, get /metrics, get count, \
      get keys/changes, get keys/events, get kv, get kv/{key}, get lab, get links, get uploads/{upload}, patch documents, patch documents/{document}, \
      patch versions, post count, post deletions, post documents, post jobs, post lab/predictions, post preview, put uploads/{upload}",
     "manage: delete /api/v1/rooms/{room}, delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
@@ -33,7 +33,7 @@ const ROUTES_BY_PERMISSION: [&str; 6] = [
      patch project, patch project/doubts, patch rounds/{round}, patch trash, post cluster/faults, post cluster/transfer, \
      post lab/faults, post lab/voters, post revocations, post rounds, post rounds/{round}/texts, put cluster/members/{node}/policy, put code, put kv/{key}, put word-rules",
     "nothing: get /api/docs, get /api/openapi.json, get /livez, get /readyz, post /api/v1/join",
-    "read: get collocates, get documents/{document}/content, get find, get parts, get passage",
+    "read: get collocates, get documents/{document}/content, get find, get parts, get passage, get texts",
     "secret: get /api/v1/rooms, post /api/v1/rooms",
     "view: get /api/v1/rooms/{room}, get answers/{answer}, get changes, get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get content-words, get dispersion, \
      get documents, get documents/{document}, get frequencies, get invitations, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
@@ -105,6 +105,14 @@ async fn a_view_only_link_shows_nothing_from_which_a_text_could_be_put_together(
     let link = |permission| Invitation::new(&token, &RoomName::default(), permission, None).to_string();
     let [view, contribute] = [Permission::View, Permission::Contribute].map(link);
     for (path, is_shown) in [
+        ("words?by_text=true", true),
+        ("words?by_text=true&mode=whitespace", false),
+        ("words?length=2", false),
+        ("words?mentioning=one", false),
+        ("keywords?length=2", false),
+        ("compare?a=*&mentioning=one", false),
+        ("rows?mentioning=one", false),
+        ("tables?mentioning=one", false),
         ("dispersion?phrase=one", true),
         ("dispersion?phrase=one+two", false),
         ("dispersion?phrase=one&mode=whitespace", false),

@@ -67,10 +67,13 @@ async fn a_word_list_says_in_how_many_texts_and_how_evenly() {
     assert_eq!((first.total, first.texts, &*first.words[0].word), (10_000, 4, "word"));
     let next: FrequencyList = ask(&server, &format!("words?cursor={}", first.cursor.unwrap())).await;
     let [sea] = &next.words[..] else { panic!("{next:?}") };
-    assert_eq!((&*sea.word, sea.count, sea.per_million, sea.texts), ("sea", 20, 2000.0, 3));
+    assert_eq!((&*sea.word, sea.count, sea.per_million, sea.texts), ("sea", 20, 2000.0, Some(3)));
     assert_eq!((sea.dp, next.cursor), (Some(0.4), None));
     let one: FrequencyList = ask(&server, "words?documents=a&prefix=S").await;
-    assert_eq!((one.total, one.words[0].count, one.words[0].texts, one.words[0].dp), (1000, 5, 1, None));
+    assert_eq!(
+        (one.total, one.words[0].count, one.words[0].texts, one.words[0].dp),
+        (1000, 5, Some(1), None)
+    );
     // The job of the first question answers the second.
     assert_eq!(server.json("jobs").await["jobs"].as_array().unwrap().len(), 2);
 }
@@ -83,7 +86,7 @@ async fn range_and_dispersion_do_not_depend_on_the_page_size() {
     }
     let one: FrequencyList = ask(&server, "words?limit=1").await;
     let all: FrequencyList = ask(&server, "words").await;
-    assert_eq!((&*one.words[0].word, one.words[0].texts), ("sea", 2));
+    assert_eq!((&*one.words[0].word, one.words[0].texts), ("sea", Some(2)));
     assert_eq!(one.words[0], all.words[0]);
 }
 
@@ -203,7 +206,7 @@ async fn invalid_questions_are_explained() {
         ("find?phrase=-", 400),
         ("find?phrase=sea&width=51", 400),
         ("find?phrase=sea&limit=0", 400),
-        ("find?phrase=sea&limit=1001", 400),
+        ("find?phrase=sea&limit=50001", 400),
         ("find?phrase=sea&cursor=x", 400),
         ("find?phrase=sea&cursor=aaaaaaaaaaaaaaaa-1-", 404),
         ("find?phrase=sea&documents=other", 404),

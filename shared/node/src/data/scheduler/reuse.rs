@@ -18,7 +18,7 @@ pub(super) fn base_for<'a>(
     bytes: u64,
 ) -> Option<&'a Job> {
     let has_repeated_texts = positions.len() < job.documents.len();
-    if job.options.verify > 1 || has_repeated_texts {
+    if job.options.verify > 1 || has_repeated_texts || !job.is_whole() {
         return None;
     }
 
@@ -26,7 +26,7 @@ pub(super) fn base_for<'a>(
     for other in state.jobs.values() {
         let JobState::Done(result) = &other.state else { continue };
         let totals = result.summary.totals;
-        let is_alike = (other.kind, other.options.mode) == (job.kind, job.options.mode);
+        let is_alike = (other.kind, other.options.mode) == (job.kind, job.options.mode) && other.is_whole();
         let may_fit = (bytes / 2..=bytes).contains(&totals.bytes)
             && other.documents.iter().take(1).all(|id| positions.contains_key(id));
         if is_alike

@@ -5,7 +5,7 @@ use crate::compute::{CountedRows, RowList, task_key};
 use crate::state_machine::{Document, Job, StateMachine};
 use base::ids::DocumentId;
 use base::limits;
-use rows::{TableRecord, serial_of};
+use rows::{RowSet, TableRecord, serial_of};
 
 /// Lists, since maps of further types would add to the page's download. A job has few tables.
 #[derive(Debug, Default)]
@@ -53,7 +53,8 @@ impl Wanted {
             let cutting = Cutting { job, record: &stored.record, manifest, task_bytes };
 
             for position in &wanted.positions {
-                let slices = cutting.slices(false, &deleted_offsets(machine, wanted.id, &stored.record));
+                let slices =
+                    cutting.slices(false, &left_out_offsets(machine, job, wanted.id, &stored.record));
                 cut.groups.push(slices.len() as u32);
                 cut.positions.push(*position);
                 cut.slices.extend(slices);
@@ -69,14 +70,20 @@ impl Wanted {
     }
 }
 
-/// For each group, the rising offsets of the rows that were deleted since it was written.
-fn deleted_offsets(machine: &StateMachine, table: DocumentId, record: &TableRecord) -> Vec<Vec<u32>> {
+/// For each group, the rising offsets of the rows that the job leaves out, or that were deleted since the group was written.
+fn left_out_offsets(
+    machine: &StateMachine,
+    job: &Job,
+    table: DocumentId,
+    record: &TableRecord,
+) -> Vec<Vec<u32>> {
     let mut offsets = vec![Vec::new(); record.groups.len()];
-    for row in machine.catalogue().deleted_rows(table) {
+    let sets = job.left_out.sets().iter().filter(|set| set.table == table);
+    for row in sets.flat_map(RowSet::rows).chain(machine.catalogue().deleted_rows(table)) {
         let serial = serial_of(table, row);
         let Some(group) = record.group_of(serial) else { continue };
 
-        // The rows of a large deletion come in order, so they are appended.
+        // The rows of a set come in order, so they are appended.
         let offset = serial - record.groups[group].first;
         if let Err(at) = offsets[group].binary_search(&offset) {
             offsets[group].insert(at, offset);

@@ -20,9 +20,10 @@ impl Document {
 
 impl Job {
     pub(in crate::state_machine) fn fingerprint(&self) -> Fingerprint {
-        let Job { id, documents, options, submitted_at, state, kind, by } = self;
+        let Job { id, documents, options, submitted_at, state, kind, by, .. } = self;
         let first_fields = (id, documents, options, submitted_at, state);
         match (kind, by) {
+            _ if !self.is_whole() => Fingerprint::of("job", id, self),
             (JobKind::Words, None) => Fingerprint::of("job", id, &first_fields),
             (_, None) => Fingerprint::of("job", id, &(first_fields, kind)),
             (_, Some(_)) => Fingerprint::of("job", id, self),

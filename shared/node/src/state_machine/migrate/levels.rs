@@ -34,7 +34,7 @@ impl Command {
             | Command::SetPolicy { .. }
             | Command::Report { .. } => RETENTION,
             Command::DeleteDocumentOnly { .. } | Command::RenameDocument { .. } => KEPT_RESULTS,
-            Command::DeleteTexts { .. } => IDENTITIES,
+            Command::DeleteTexts { .. } | Command::SubmitJobOnRows { .. } => IDENTITIES,
             Command::Commit { uploaded, .. }
                 if matches!(
                     uploaded.as_deref(),

@@ -12,6 +12,7 @@
 mod digests;
 mod documents;
 mod identities;
+mod jobs;
 pub mod levels;
 mod rules;
 mod snapshots;

@@ -169,7 +169,8 @@ fn document(
 fn job((_, old): (JobId, Job<impl Into<JobKind>>)) -> (JobId, state_machine::Job) {
     let Job { id, documents, options, submitted_at, state, kind } = old;
     let kind = kind.into();
-    (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by: None })
+    let left_out = state_machine::LeftOut::Nothing;
+    (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by: None, left_out })
 }
 
 fn entry((key, old): (Key, Entry<impl Into<u32>>)) -> (Key, state_machine::Entry) {

@@ -1,0 +1,5 @@
+//! Tests that concern all questions.
+
+mod budget;
+mod executors;
+mod fields;
