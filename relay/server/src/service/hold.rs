@@ -1,6 +1,6 @@
 //! Lets a question, an export or a download finish with the texts that it began with, and holds up no deletion for that.
 //!
-//! The members collect the blocks of a deleted text two seconds later. A hold uses that time to copy those that its reader needs into
+//! The members collect the blocks of a deleted text no sooner than two seconds later. A hold uses that time to copy those that its reader needs into
 //! memory, where they stay until the reader is done.
 
 use super::ServiceResult;

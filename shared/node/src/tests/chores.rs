@@ -49,6 +49,25 @@ fn a_deleted_text_leaves_no_block_or_word_even_on_a_member_that_was_away() {
 }
 
 #[test]
+fn the_readers_of_each_deleted_text_have_a_second_and_more_deletions_do_not_put_off_its_erasure() {
+    let (mut cluster, nodes) = with_servers(805, 3);
+    let texts: Vec<_> =
+        (0..20).map(|n| upload(&mut cluster, nodes[0], format!("text {n}").as_bytes())).collect();
+    // The deletion of a result starts a sweep at once.
+    let job = submit(&mut cluster, nodes[0], &[texts[3].id], Mode::Unicode);
+    result(&mut cluster, nodes[0], job);
+
+    for (number, text) in texts.iter().enumerate() {
+        cluster.ask(nodes[0], Request::DeleteDocument { document: text.id }).unwrap();
+        cluster.run_for(Duration::from_secs(1));
+
+        let mut can_read = |block| cluster.ask(nodes[0], Request::ReadBlock { block }).is_ok();
+        assert!(can_read(text.blocks[0]), "{number}");
+        assert!(number < 6 || !can_read(texts[number - 6].blocks[0]), "{number}");
+    }
+}
+
+#[test]
 fn a_restart_keeps_the_chunks_of_a_running_upload_and_frees_those_of_an_ended_one() {
     let (mut cluster, nodes) = with_servers(802, 3);
     let running = open(&mut cluster, nodes[0]);

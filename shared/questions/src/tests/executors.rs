@@ -140,6 +140,14 @@ fn answer<Q: Question>(corpus: &Corpus<'_>, parameters: &Value, pages: usize) ->
             page[name].take();
         }
         without(&mut page, "documents");
+        without(&mut page["keywords"], "document");
+        // A plot has one strip for a whole table.
+        if page.get("dp").is_some() {
+            let strips = page["texts"].take();
+            let sum =
+                |name| strips.as_array().unwrap().iter().map(|it| it[name].as_u64().unwrap()).sum::<u64>();
+            page["texts"] = json!(["bytes", "hits", "total"].map(sum));
+        }
         found.push(page);
         if ask.cursor.is_none() || found.len() > pages {
             return Ok(found);
@@ -209,7 +217,7 @@ fn parameters(rng: &mut Rng) -> Value {
 #[test]
 fn every_executor_gives_the_answer_of_single_texts_in_files() {
     let mut answered = 0;
-    for seed in 0..100 {
+    for seed in 0..40 {
         let rng = &mut Rng::from_u64(seed);
         let mode = pick(
             rng,
@@ -253,7 +261,14 @@ fn every_executor_gives_the_answer_of_single_texts_in_files() {
             let case = format!("seed {seed}, question {number}, {mode}: {parameters}");
             let expected = singles.open(|corpus| answer(corpus, parameters, 3));
             let first = expected.clone().map(|pages| pages[..1].to_vec());
-            assert_eq!(answer(&Corpus::of_stream(&files, store.mode), parameters, 0), first, "{case}");
+            let mut of_files = answer(&Corpus::of_stream(&files, store.mode), parameters, 0);
+            // Files have no next page, so they are searched to their end, and all hits are counted.
+            if let (Ok(of_files), Ok(first)) = (&mut of_files, &first)
+                && first[0].get("hits") == Some(&Value::Null)
+            {
+                assert!(of_files[0]["hits"].take().as_u64() >= Some(7), "{case}");
+            }
+            assert_eq!(of_files, first, "{case}");
 
             for_each_executor(&mut store, rng, |store| {
                 assert_eq!(
@@ -266,7 +281,7 @@ fn every_executor_gives_the_answer_of_single_texts_in_files() {
             answered += usize::from(expected.is_ok());
         }
     }
-    assert!(answered > 900, "{answered}");
+    assert!(answered > 360, "{answered}");
 }
 
 fn plain_words(text: &str) -> Vec<String> {

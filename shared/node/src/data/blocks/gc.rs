@@ -20,14 +20,14 @@ use base::ids::Kind;
 use base::limits;
 use base::time::{Duration, Time};
 use raft::Index;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 const SWEEP_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
 /// A node that has had a leader for this long is assumed to have caught up.
 const CATCH_UP: Duration = Duration::from_secs(60);
 
-/// Batches consecutive deletions into one sweep.
+/// Batches consecutive deletions into one sweep, and is the length of their [`Grace`].
 const SWEEP_DELAY: Duration = Duration::from_secs(2);
 
 /// A count fetches many blocks, which share one sweep in this time.
@@ -51,6 +51,7 @@ pub(crate) struct GarbageCollector {
     /// Since when this node has had a leader.
     led_since: Option<Time>,
     sweep: Option<Sweep>,
+    grace: Grace,
     pub leftovers: Leftovers,
     pub shelves: Shelves,
     /// Since when partials may contain the words of a deleted text, and the last entry that may have deleted one.
@@ -65,6 +66,11 @@ pub(crate) struct GarbageCollector {
 }
 
 impl GarbageCollector {
+    pub fn text_deleted(&mut self, context: &Context<'_>) {
+        self.grace.until = context.now + SWEEP_DELAY;
+        self.clear_cache(context);
+    }
+
     /// A text may have been deleted. Partials do not say which texts they are from, so all go that no job is using.
     /// Only the word tables of the remaining texts stay.
     pub fn clear_cache(&mut self, context: &Context<'_>) {
@@ -189,7 +195,8 @@ impl GarbageCollector {
             return false;
         }
         let up_to_date = self.led_since.is_some() && led_for >= CATCH_UP.min(context.config.orphan_age);
-        let names = sweep.collect_page(context, inventory, up_to_date);
+        let mut names = sweep.collect_page(context, inventory, up_to_date);
+        names.retain(|name| !self.grace.spares(*name, context.now));
         let mut any = delete(context, inventory, names);
         if inventory.after(sweep.after).is_none() {
             // The next sweep may have become due meanwhile.
@@ -202,10 +209,41 @@ impl GarbageCollector {
                 self.shelves.order(shelves, std::mem::take(&mut sweep.referenced), context.now);
             }
             self.sweep = None;
+            if let Some(end) = self.grace.end_sweep() {
+                let end = end.max(context.now + PAGE_INTERVAL);
+                self.due = Some(self.due.map_or(end, |due| due.min(end)));
+                self.is_requested = true;
+            }
             let excess = inventory.partial_bytes().saturating_sub(limits::PARTIALS_BYTES_MAX);
             any |= excess > 0 && evict_partials(context, inventory, excess);
         }
         any
+    }
+}
+
+/// Keeps the blocks of a deleted text for a moment, also from a sweep that was due earlier, so that its readers can copy them.
+#[derive(Debug, Default)]
+struct Grace {
+    /// Of the latest deletion.
+    until: Time,
+    /// By this sweep, and until when.
+    spared: BTreeMap<BlockName, Time>,
+    /// By the one before. Each keeps its time, so that further deletions do not put off its erasure.
+    spared_before: BTreeMap<BlockName, Time>,
+}
+
+impl Grace {
+    fn spares(&mut self, name: BlockName, now: Time) -> bool {
+        let until = *self.spared_before.get(&name).unwrap_or(&self.until);
+        let is_spared = matches!(name, BlockName::Content(_)) && now < until;
+        self.spared.extend(is_spared.then_some((name, until)));
+        is_spared
+    }
+
+    /// Returns when another sweep has to collect what this one has spared.
+    fn end_sweep(&mut self) -> Option<Time> {
+        self.spared_before = std::mem::take(&mut self.spared);
+        self.spared_before.values().copied().max()
     }
 }
 

@@ -327,7 +327,7 @@ impl Blocks {
                 Change::DocumentRemoved(id) => {
                     // It may have been added and deleted within one input.
                     self.inventory.release_all_claims(Manifest::Document(*id));
-                    self.gc.clear_cache(context);
+                    self.gc.text_deleted(context);
                 }
                 Change::TextErased(id) => {
                     self.inventory.release_all_claims(Manifest::Document(*id));
@@ -383,7 +383,7 @@ impl Blocks {
         self.announcer.forget_receipts(|_| true);
         self.announcer.everything(context.now);
         self.gc.restart();
-        self.gc.clear_cache(context);
+        self.gc.text_deleted(context);
     }
 
     pub fn leader_changed(&mut self, context: &Context<'_>) {

@@ -48,18 +48,17 @@ fn apply(machine: &mut StateMachine, command: Command) -> Vec<Change> {
 }
 
 #[test]
-fn a_deletion_of_several_texts_takes_all_or_none() {
+fn a_deletion_of_several_texts_cancels_only_their_jobs() {
     let mut machine = StateMachine::empty();
-    run(&mut machine, vec![add(1, Retention::Keep), add(2, Retention::Keep), submit(1, &[2])]);
-    let delete =
-        || DeleteTexts { ids: [1, 9, 2].map(document).into(), rows: Vec::new(), keeps_results: false };
+    let texts = [1, 2, 3].map(|n| add(n, Retention::Keep));
+    run(&mut machine, [Vec::from(texts), vec![submit(1, &[2, 3]), submit(2, &[3])]].concat());
 
-    let in_use = Rejection::DocumentInUse { document: document(2), job: job(1) };
-    assert_eq!(run(&mut machine, vec![delete()]), Outcome::Rejected(in_use));
-    assert_eq!(machine.state().documents.len(), 2);
+    let delete = DeleteTexts { ids: [1, 9, 2].map(document).into(), rows: Vec::new(), keeps_results: false };
+    assert_eq!(run(&mut machine, vec![delete]), Outcome::Done);
 
-    assert_eq!(run(&mut machine, vec![CancelJob { id: job(1) }, delete()]), Outcome::Done);
-    assert!(machine.state().documents.is_empty());
+    assert_eq!(Vec::from_iter(machine.state().documents.keys()), [&document(3)]);
+    assert!(matches!(machine.state().jobs[&job(1)].state, JobState::Cancelled { .. }));
+    assert_eq!(machine.state().jobs[&job(2)].state, JobState::Running);
 }
 
 #[test]
