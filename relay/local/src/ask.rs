@@ -26,6 +26,15 @@ pub enum Side<'a> {
     Others(&'a Selection),
 }
 
+/// What the [others](Side::Others) have turned out to be.
+#[derive(Clone, Debug)]
+pub enum Others {
+    /// Their fields give them this name.
+    Named(String),
+    /// They are the texts without a hit of this search.
+    WithoutHit(String),
+}
+
 impl Open for Files {
     type Error = Error;
 
@@ -64,19 +73,19 @@ impl Files {
         Open::open(self, work)
     }
 
-    /// The word list of one side of a comparison. The others may also get a name.
-    pub fn count_side(&self, ask: &Ask<Compare>, side: Side<'_>) -> Result<(Option<String>, Table), Error> {
-        let mut name = None;
+    /// The word list of one side of a comparison. It may also tell what the others are.
+    pub fn count_side(&self, ask: &Ask<Compare>, side: Side<'_>) -> Result<(Option<Others>, Table), Error> {
+        let mut others = None;
         let mut search = ask.common.mentioning.as_deref();
         match side {
             Side::All => self.select(None)?,
             Side::Selected(selection) => self.select(Some(selection))?,
             Side::Others(selection) => {
-                name = self.select_others(selection)?;
+                others = self.select_others(selection)?.map(Others::Named);
                 if let Some(search) =
                     search.take_if(|_| self.chosen.lock().as_ref().is_some_and(|it| it.texts.is_empty()))
                 {
-                    name = Some(format!("texts that do not mention {search}"));
+                    others = Some(Others::WithoutHit(search.to_owned()));
                     self.select(None)?;
                     if !self.divide_by(search, false)? {
                         let message = format!("all texts mention \"{search}\", so there are no others");
@@ -95,7 +104,7 @@ impl Files {
             Some(length) => self.ngrams(length)?.table()?,
             None => self.count()?.table,
         };
-        Ok((name, table))
+        Ok((others, table))
     }
 
     /// Counts words or phrases.

@@ -26,7 +26,7 @@ mod selection;
 mod stop_words;
 mod stream;
 
-pub use ask::{Counted, Pages, Side};
+pub use ask::{Counted, Others, Pages, Side};
 #[cfg(any(unix, windows))]
 pub use clock::time_with_sleep;
 pub use count::Counts;

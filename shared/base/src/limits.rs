@@ -664,6 +664,9 @@ pub const VARIETY_WINDOW_MAX: u64 = 100_000;
 /// The deleted blocks that a server keeps in memory for all questions, exports and downloads that still read them.
 pub const HELD_BYTES_MAX: usize = 256 << 20;
 
+/// How long it keeps them at most. A slow reader must not keep a deleted text readable without end.
+pub const HELD_FOR: Duration = Duration::from_secs(5 * 60);
+
 /// How long a server keeps the snapshot of an answer for its next page.
 pub const SNAPSHOT_KEPT_FOR: Duration = Duration::from_secs(20);
 

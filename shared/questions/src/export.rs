@@ -2,7 +2,7 @@
 
 use crate::report::Block;
 use crate::word_list::parse_cursor;
-use crate::{Answer, Corpus, Error, ErrorKind, Options, Paging, Question, invalid_cursor};
+use crate::{Answer, Corpus, Error, ErrorKind, Options, Paging, Question, Take, invalid_cursor};
 use base::ids::JobId;
 use base::limits;
 use corpus::fields::value_of;
@@ -79,46 +79,69 @@ impl Question for Export {
             first = parse_cursor(cursor)?.1.parse().map_err(|_| invalid_cursor())?;
         }
 
-        // Files are not listed before they are read, and their answer has one page.
-        let page =
-            corpus.known_texts().zip(corpus.key()).map(|(texts, _)| page_from(texts, first, options.limit));
-        let classes = corpus.known_texts().zip(page.clone()).map(|(texts, page)| Classes {
-            of_texts: (0..texts.len()).map(|index| if page.contains(&index) { 0 } else { NONE }).collect(),
-            len: 1,
+        // Without a key, there is no next page. Files are not even listed before they are read.
+        let page = corpus.known_texts().map(|texts| match corpus.key() {
+            Some(_) => page_from(texts, first, options.limit),
+            None => 0..texts.len().min(options.limit),
         });
+        let mut list = read(corpus, page.clone())?;
+        list.texts.truncate(options.limit);
 
-        let held = AtomicUsize::new(0);
-        let hold = |more: usize| {
-            // The answer has a second copy of each text.
-            let bytes = 2 * (held.fetch_add(more, Relaxed) + more);
-            if !corpus.fits_memory(bytes) {
-                let hint = "leave it out of the selection, and read it with `wordraft documents get`";
-                return Err(ErrorKind::TooLarge.error("one of these texts is too large for a table", hint));
-            }
-            corpus.budget().reserve(bytes)
-        };
-        let readable = |text: Vec<u8>| Ok(base::headings::unmarked(&String::from_utf8_lossy(&text)));
-        let contents = corpus.read_whole(classes.as_ref(), &hold, &readable)?;
+        let next = page.map(|page| page.end).filter(|next| (*next as u64) < list.total);
+        Ok(TextList { cursor: next.zip(corpus.key()).map(|(next, key)| format!("{key}-{next}")), ..list })
+    }
 
-        let all = corpus.texts()?;
-        let whole = |(index, text): (usize, String)| {
-            let Text { id, name, fields, .. } = all.text(index);
-            WholeText { id, name, fields: (*fields).clone(), text }
+    fn answer_in_pages(
+        &self,
+        corpus: &Corpus<'_>,
+        _: &Options,
+        take: Take<'_, TextList>,
+    ) -> Result<(), Error> {
+        let Some(texts) = corpus.known_texts() else {
+            take(read(corpus, None)?, &mut std::iter::empty());
+            return Ok(());
         };
-        let next = page.map(|page| page.end).filter(|next| *next < all.len());
-        let fields = all.field_names();
-        Ok(TextList {
-            total: all.len() as u64,
-            columns: columns_of(&fields),
-            fields,
-            texts: contents.into_iter().take(options.limit).map(whole).collect(),
-            cursor: next.zip(corpus.key()).map(|(next, key)| format!("{key}-{next}")),
-        })
+
+        let page_at = |first| page_from(texts, first, limits::LINES_PAGE_MAX as usize);
+        let next = |page: &Range<usize>| Some(page_at(page.end)).filter(|next| !next.is_empty());
+        let more = std::iter::successors(next(&page_at(0)), next);
+        take(read(corpus, Some(page_at(0)))?, &mut more.map(|page| read(corpus, Some(page))));
+        Ok(())
     }
 
     fn report<'a>(&self, list: &'a TextList) -> Result<Vec<Block<'a>>, Error> {
         Ok(vec![Block::table(list.sheet(), &vec![0; list.fields.len() + 2], "there are no texts")])
     }
+}
+
+/// Reads the texts with these indexes, or all.
+fn read(corpus: &Corpus<'_>, page: Option<Range<usize>>) -> Result<TextList, Error> {
+    let classes = corpus.known_texts().zip(page).map(|(texts, page)| Classes {
+        of_texts: (0..texts.len()).map(|index| if page.contains(&index) { 0 } else { NONE }).collect(),
+        len: 1,
+    });
+
+    let held = AtomicUsize::new(0);
+    let hold = |more: usize| {
+        // The answer has a second copy of each text.
+        let bytes = 2 * (held.fetch_add(more, Relaxed) + more);
+        if !corpus.fits_memory(bytes) {
+            let hint = "leave it out of the selection, and read it with `wordraft documents get`";
+            return Err(ErrorKind::TooLarge.error("one of these texts is too large for a table", hint));
+        }
+        corpus.budget().reserve(bytes)
+    };
+    let readable = |text: Vec<u8>| Ok(base::headings::unmarked(&String::from_utf8_lossy(&text)));
+    let contents = corpus.read_whole(classes.as_ref(), &hold, &readable)?;
+
+    let all = corpus.texts()?;
+    let whole = |(index, text): (usize, String)| {
+        let Text { id, name, fields, .. } = all.text(index);
+        WholeText { id, name, fields: (*fields).clone(), text }
+    };
+    let fields = all.field_names();
+    let texts = contents.into_iter().map(whole).collect();
+    Ok(TextList { total: all.len() as u64, columns: columns_of(&fields), fields, texts, cursor: None })
 }
 
 fn page_from(texts: &Texts, first: usize, limit: usize) -> Range<usize> {

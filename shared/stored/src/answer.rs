@@ -91,6 +91,7 @@ pub fn compare<S: Source>(
     list: Option<(String, String)>,
 ) -> ServiceResult<Option<Answered<Compared>>> {
     for side in sides.iter_mut() {
+        side.refine(source)?;
         decide_count(source, &mut side.texts, Some(Purpose::Question))?;
     }
     if sides.iter().any(|side| matches!(side.texts.count, Progress::Wanted(_))) {

@@ -2,7 +2,7 @@
 
 use crate::chosen::{Chosen, Stored, choose_within};
 use crate::selected::ids_of;
-use crate::{Catalogue, FindJob, Selected, ServiceResult, Wanted, request_error, result_of};
+use crate::{Catalogue, FindJob, Selected, ServiceResult, Source, Wanted, request_error, result_of};
 use base::ids::DocumentId;
 use corpus::Budget;
 use corpus::selection::{UsedFields, has_condition};
@@ -39,29 +39,35 @@ impl AsMut<Selected> for Side {
 }
 
 impl Side {
+    /// See [`Selected::refine`]. Its error says which side has no hit.
+    pub(crate) fn refine(&mut self, source: &impl Source) -> ServiceResult<()> {
+        let name = self.texts.pending.search.as_ref().map(|_| self.name());
+        self.texts.refine(source).map_err(|error| match name.filter(|_| self.texts.is_empty()) {
+            Some(name) => RequestError { message: format!("{name}: {}", error.message), ..error },
+            None => error,
+        })
+    }
+
     pub fn name(&self) -> String {
         let Selected { documents, tables, rows, hides_rows, .. } = &self.texts;
+        let of_rows = rows.iter().filter(|it| **it).count();
+        let of_tables = self.texts.table_positions().count();
+        let size = documents.len() + if *hides_rows { of_tables } else { of_rows };
+
+        // A table stands for its rows, unless only one is meant.
         let first = || match tables.in_order(rows, documents).items().next() {
-            Some(Item::Row(slot)) if *hides_rows => {
-                tables.stored[tables.rows.table_of(slot)].text.name.clone()
-            }
-            Some(Item::Row(slot)) => tables.rows.name(slot),
+            Some(Item::Row(slot)) if of_rows == 1 && !hides_rows => tables.rows.name(slot),
+            Some(Item::Row(slot)) => tables.stored[tables.rows.table_of(slot)].text.name.clone(),
             Some(Item::Text(text)) => documents[text].name.clone(),
             None => String::new(),
         };
-        let of_tables = if *hides_rows {
-            self.texts.table_positions().count()
-        } else {
-            rows.iter().filter(|it| **it).count()
-        };
-        let size = documents.len() + of_tables;
 
         match &self.naming {
             Naming::Given(name) => name.clone(),
             Naming::Others(by_fields) if size > 1 => {
                 by_fields.clone().unwrap_or_else(|| format!("{size} other texts"))
             }
-            Naming::First | Naming::Others(_) => and_more(&first(), size),
+            Naming::First | Naming::Others(_) => and_more(&first(), documents.len() + of_tables),
         }
     }
 }
@@ -137,6 +143,7 @@ impl Catalogue {
                 first.as_ref().map_or("a text that was deleted", |text| &text.name),
                 job.documents.len(),
             );
+            let name = if job.is_whole() { name } else { format!("a selection from {name}") };
             let texts = Selected::of_job(Arc::new(job));
             return Ok(Side { texts, naming: Naming::Given(name), used_fields: UsedFields::default() });
         }

@@ -1,7 +1,7 @@
 //! Lets a question, an export or a download finish with the texts that it began with, and holds up no deletion for that.
 //!
 //! The members collect the blocks of a deleted text no sooner than two seconds later. A hold uses that time to copy those that its reader needs into
-//! memory, where they stay until the reader is done.
+//! memory, where they stay until the reader is done, or for [`limits::HELD_FOR`].
 
 use super::ServiceResult;
 use crate::driver::NodeHandle;
@@ -40,6 +40,11 @@ impl Drop for Hold {
 }
 
 impl Hold {
+    /// Whether its texts were deleted too long ago to be read any more.
+    pub(super) fn is_over(&self) -> bool {
+        self.watcher.is_finished()
+    }
+
     pub(super) fn get(&self, block: BlockRef) -> Option<Bytes> {
         self.copies.lock().get(&block.hash).map(|(bytes, _)| bytes.clone())
     }
@@ -64,22 +69,41 @@ async fn watch(
     mut blocks: Vec<BlockRef>,
     copies: Arc<Copies>,
 ) {
-    while !blocks.is_empty() && next_loss(&mut events).await {
-        // One look at the texts covers all changes up to now.
-        events = events.resubscribe();
-        let Ok(stored) = stored_blocks(&node).await else { continue };
-        let doomed: Vec<BlockRef> = blocks.extract_if(.., |block| !stored.contains(&block.hash)).collect();
-
-        // A block that cannot be copied fails its reader later, if that still needs it.
-        let copy = async |block: BlockRef| {
-            if let Ok(permit) = MEMORY.try_acquire_many(block.bytes)
-                && let Ok(bytes) = node.read_block(block).await
-            {
-                copies.lock().insert(block.hash, (bytes, permit));
-            }
-        };
-        stream::iter(doomed).for_each_concurrent(READS_AT_ONCE, copy).await;
+    let all = blocks.len();
+    while blocks.len() == all && next_loss(&mut events).await {
+        copy_doomed(&node, &mut events, &mut blocks, &copies).await;
     }
+
+    let copy_more = async {
+        while next_loss(&mut events).await {
+            copy_doomed(&node, &mut events, &mut blocks, &copies).await;
+        }
+    };
+    let _over = tokio::time::timeout(limits::HELD_FOR, copy_more).await;
+    copies.lock().clear();
+}
+
+/// Copies those of the `blocks` that no text has any more, and takes them off that list.
+async fn copy_doomed(
+    node: &NodeHandle,
+    events: &mut Receiver<Event>,
+    blocks: &mut Vec<BlockRef>,
+    copies: &Copies,
+) {
+    // One look at the texts covers all changes up to now.
+    *events = events.resubscribe();
+    let Ok(stored) = stored_blocks(node).await else { return };
+    let doomed: Vec<BlockRef> = blocks.extract_if(.., |block| !stored.contains(&block.hash)).collect();
+
+    // A block that cannot be copied fails its reader later, if that still needs it.
+    let copy = async |block: BlockRef| {
+        if let Ok(permit) = MEMORY.try_acquire_many(block.bytes)
+            && let Ok(bytes) = node.read_block(block).await
+        {
+            copies.lock().insert(block.hash, (bytes, permit));
+        }
+    };
+    stream::iter(doomed).for_each_concurrent(READS_AT_ONCE, copy).await;
 }
 
 /// Waits for an event after which blocks may be collected. Returns false if the node has ended.

@@ -76,7 +76,8 @@ impl Continuations {
     pub fn take(&self, name: &SnapshotName) -> Option<Snapshot> {
         let mut snapshots = self.snapshots.lock();
         let at = snapshots.iter().position(|(own, ..)| own == name)?;
-        snapshots.remove(at).map(|(.., snapshot)| snapshot)
+        let (.., snapshot) = snapshots.remove(at)?;
+        snapshot.node.hold.as_ref().is_none_or(|hold| !hold.is_over()).then_some(snapshot)
     }
 
     pub fn note_selection(&self, key: JobId, sight: Sight, wanted: Wanted) {

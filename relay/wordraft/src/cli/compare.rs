@@ -8,7 +8,7 @@ use super::table_file::{Export, TableFile};
 use super::{Global, answer, client, input, name_fields, report};
 use api::RefusedFile;
 use api::client::Sides;
-use local::{Files, NamePattern, Side};
+use local::{Files, NamePattern, Others, Side};
 use questions::keywords::{Compare, Compared, Reference};
 use questions::selection::Selection;
 use questions::{Answered, Ask, Readings};
@@ -155,19 +155,28 @@ impl Comparison<'_> {
             );
         }
 
-        let target = self.count(Some(target), TEXTS[0])?;
+        let mut target = (target.display().to_string(), self.count(Some(target), TEXTS[0])?.1);
         let reference = match list {
             Some(FrequencyList { name, content }) => (name, Reference::List(content)),
             None => {
-                let (name, table) = self.count(reference.as_deref(), TEXTS[1])?;
+                let (others, table) = self.count(reference.as_deref(), TEXTS[1])?;
+                let name = match (reference, others) {
+                    (Some(reference), _) => reference.display().to_string(),
+                    (None, Some(Others::Named(name))) => name,
+                    (None, Some(Others::WithoutHit(search))) => {
+                        target.0 = format!("texts that mention {search}");
+                        format!("texts that do not mention {search}")
+                    }
+                    (None, None) => "the rest".to_owned(),
+                };
                 (name, Reference::Count(table))
             }
         };
         Ok(self.ask.compare(target, reference, None)?)
     }
 
-    /// Counts one side in this process, and returns its name too. `None` is the others among --files.
-    fn count(&mut self, side: Option<&Path>, label: &str) -> Result<(String, Table), Failure> {
+    /// Counts one side in this process. `None` is the others among --files.
+    fn count(&mut self, side: Option<&Path>, label: &str) -> Result<(Option<Others>, Table), Failure> {
         let Arguments { target, files: shared, fields, threads, reading, .. } = self.arguments;
         let paths =
             if shared.is_empty() { side.into_iter().map(Path::to_owned).collect() } else { shared.clone() };
@@ -180,10 +189,10 @@ impl Comparison<'_> {
             Some(_) if shared.is_empty() => Side::All,
             Some(_) => Side::Selected(&selection),
         };
-        let mut name = side.map(|side| side.display().to_string());
+        let mut others = None;
         let count = |files: &Files| {
-            let (by_fields, table) = files.count_side(&self.ask, texts)?;
-            name = name.take().or(by_fields);
+            let table;
+            (others, table) = files.count_side(&self.ask, texts)?;
             self.readings.merge(files.take_readings());
             self.warnings.extend(files.take_warnings());
             if let Some(file) = &mut self.file {
@@ -199,7 +208,7 @@ impl Comparison<'_> {
         }
         refused.retain(|file| self.refused.iter().all(|known| known.name != file.name));
         self.refused.append(&mut refused);
-        Ok((name.unwrap_or_else(|| "the rest".to_owned()), table))
+        Ok((others, table))
     }
 
     fn write(self, mut compared: Answered<Compared>, output: &mut Output) -> Result<(), Failure> {

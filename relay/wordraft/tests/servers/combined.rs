@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;
-use testkit::{Http, TestRelay, until, wordraft};
+use testkit::{Answer, Http, TestRelay, until, wordraft};
 
 const WORDS: [&str; 7] = ["the", "the", "sea", "ship", "late", "not", "working"];
 const SHOPS: [&str; 3] = ["north", "south", "west"];
@@ -287,4 +287,47 @@ async fn an_export_and_a_download_outlast_the_erasure_of_their_table() {
     let other = TestRelay::start(1).await;
     other.room().post("documents?name=room.zip", download.bytes().await.unwrap()).await.unwrap().ok();
     assert_eq!(get(&other.room(), "documents").await["documents"][0]["rows"], 1_000);
+}
+
+#[tokio::test]
+async fn an_export_outlasts_the_erasure_of_a_row_that_it_has_yet_to_read() {
+    let relay = TestRelay::start(1).await;
+    let room = relay.room();
+    let rows: String = (0..2_000).map(|row| format!("r{row},text {row}\n")).collect();
+    add(&room, format!("id,text\n{rows}z,zqlast\n")).await;
+
+    let page = async |query: &str| get(&room, &format!("texts?snapshot=mine&{query}")).await;
+    let after = |page: &Value, limit| format!("limit={limit}&cursor={}", page["cursor"].as_str().unwrap());
+    let first = page("limit=1000").await;
+    let second = page(&after(&first, 1000)).await;
+    let last = get(&room, "texts?documents=z").await;
+    room.delete(&format!("documents/{}", last["texts"][0]["id"].as_str().unwrap())).await.unwrap().ok();
+
+    until("the erasure", Duration::from_secs(90), async || {
+        page(&after(&first, 1)).await;
+        let files = files_with(relay.data(), "zqlast");
+        if files.is_empty() { Ok(()) } else { Err(files) }
+    })
+    .await;
+    assert_eq!(page(&after(&second, 1)).await["texts"][0]["text"], "zqlast");
+}
+
+#[tokio::test]
+async fn neither_a_cursor_nor_the_id_of_a_job_leads_to_other_figures() {
+    let relay = TestRelay::start(1).await;
+    let room = relay.room();
+    let table = add(&room, "id,stars,text\na,1,one two\nb,2,three\nc,3,four\n".to_owned()).await;
+    let status = async |path: &str| room.get(path).await.unwrap().status;
+
+    let count = "count?job=aaaaaaaaaaaaaaaa&documents=stars=";
+    assert_eq!(get(&room, &format!("{count}1")).await["total"], 2);
+    assert_eq!(status(&format!("{count}1")).await, 200);
+    assert_eq!(status(&format!("{count}2")).await, 422);
+
+    let cursor = get(&room, "texts?limit=1").await["cursor"].take();
+    let next = format!("texts?limit=1&cursor={}", cursor.as_str().unwrap());
+    assert_eq!(status(&next).await, 200);
+    let body = json!({"texts": [{"text": table["id"], "fields": {"year": "2020"}}]});
+    Answer::of(room.request(Method::PATCH, "documents").json(&body)).await.unwrap().ok();
+    assert_eq!(status(&next).await, 404);
 }

@@ -58,7 +58,7 @@ pub enum Change {
     Reported(Action),
     /// It has another name. If it is a table, any of its rows may have changed instead.
     DocumentRenamed(DocumentId),
-    /// A text was erased from the trash.
+    /// A text was erased from the trash, or a table has left some of its blocks.
     TextErased(DocumentId),
     /// An upload has ended without a new text, because `text` has the same blocks. If both are equal, `text` need not have them.
     UploadRepeated {

@@ -12,7 +12,7 @@ use super::texts::Trashed;
 use super::versions::StoredOrigin;
 use crate::block::BlockRef;
 use crate::steps::Map;
-use base::ids::{DocumentId, JobId, Kind, NodeId};
+use base::ids::{DocumentId, Hash, JobId, Kind, NodeId};
 use base::limits;
 use base::time::Time;
 use catalogue::Catalogue;
@@ -220,8 +220,8 @@ pub enum LeftOut {
     Nothing,
     /// One set for each table that it counts in part.
     Rows(Vec<RowSet>),
-    /// There were some. The job has ended, and the state would grow with each count if it kept them.
-    Forgotten,
+    /// The job has ended, and the state would grow with each count if it kept them. Their hash tells a repeated request from another.
+    Forgotten(Hash),
 }
 
 impl LeftOut {
@@ -232,15 +232,15 @@ impl LeftOut {
     pub fn sets(&self) -> &[RowSet] {
         match self {
             LeftOut::Rows(sets) => sets,
-            LeftOut::Nothing | LeftOut::Forgotten => &[],
+            LeftOut::Nothing | LeftOut::Forgotten(_) => &[],
         }
     }
 
     /// What a job keeps of this when it ends.
     pub(super) fn at_end(&self) -> LeftOut {
         match self {
-            LeftOut::Nothing => LeftOut::Nothing,
-            LeftOut::Rows(_) | LeftOut::Forgotten => LeftOut::Forgotten,
+            LeftOut::Rows(sets) => LeftOut::Forgotten(Hash::of(&base::codec::encode(1, sets))),
+            LeftOut::Nothing | LeftOut::Forgotten(_) => self.clone(),
         }
     }
 }

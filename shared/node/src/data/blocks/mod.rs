@@ -331,7 +331,7 @@ impl Blocks {
                 }
                 Change::TextErased(id) => {
                     self.inventory.release_all_claims(Manifest::Document(*id));
-                    self.gc.clear_cache(context);
+                    self.gc.text_deleted(context);
                     self.gc.at_once(context.now);
                 }
                 Change::UploadRepeated { upload, text } => {

@@ -60,7 +60,7 @@ mod tests {
             );
 
             let rows = LeftOut::of(vec![RowSet::new(table, &[row_id(table, 7)])]);
-            for left_out in [LeftOut::Nothing, rows, LeftOut::Forgotten] {
+            for left_out in [LeftOut::Nothing, rows.at_end(), rows] {
                 let job = Job { left_out, ..job.clone() };
                 assert_eq!(codec::decode(1, &codec::encode(1, &job), 1000), Ok(job));
             }
