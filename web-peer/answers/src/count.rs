@@ -1,7 +1,7 @@
-//! A word list in memory.
+//! The result of a job, in memory.
 
 use base::ids::JobId;
-use questions::{Count, Error};
+use corpus::{Count, Error, Join};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use words::{Entry, Mode, Table, Totals};
@@ -9,13 +9,10 @@ use words::{Entry, Mode, Table, Totals};
 #[derive(Clone)]
 pub struct LoadedCount {
     pub table: Arc<Table>,
-    /// `None` if this worker has counted it.
-    pub job: Option<JobId>,
+    pub job: JobId,
 }
 
 impl Count for LoadedCount {
-    type Error = Error;
-
     fn mode(&self) -> Mode {
         self.table.mode()
     }
@@ -25,18 +22,24 @@ impl Count for LoadedCount {
     }
 
     fn job(&self) -> Option<JobId> {
-        self.job
+        Some(self.job)
+    }
+
+    fn table(&self) -> Option<&Table> {
+        Some(&self.table)
     }
 
     fn for_each_from(
         &self,
         word: &[u8],
         offset: u64,
-        visit: impl FnMut(Entry<'_>) -> ControlFlow<()>,
+        visit: &mut dyn FnMut(Entry<'_>) -> ControlFlow<()>,
     ) -> Result<(), Error> {
         self.table.for_each_from(word, offset, visit)
     }
+}
 
+impl Join for LoadedCount {
     fn join<S: Send>(
         &self,
         other: &LoadedCount,

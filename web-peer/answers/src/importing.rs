@@ -129,11 +129,10 @@ fn notes_on(Imported { is_unchanged, versions, mut notes, .. }: Imported) -> Vec
     if is_unchanged {
         notes.push("the room had these rows already".to_owned());
     }
-    if !versions.replaced.is_empty() {
-        let at_least = if versions.replaced.len() == limits::DOCUMENTS_MAX { "at least " } else { "" };
+    if versions.replaced_rows > 0 {
         notes.push(format!(
-            "replaced: {at_least}{} of an earlier version",
-            counted(versions.replaced.len() as u64, "row")
+            "replaced: {} of an earlier version",
+            counted(versions.replaced_rows as u64, "row")
         ));
     }
     notes

@@ -41,9 +41,15 @@ enum Failure {
     UnknownRoute,
 }
 
-impl<E: Into<stored::CorpusError>> From<E> for Failure {
-    fn from(error: E) -> Failure {
-        Failure::Refused(error.into().0)
+impl From<RequestError> for Failure {
+    fn from(error: RequestError) -> Failure {
+        Failure::Refused(error)
+    }
+}
+
+impl From<questions::Error> for Failure {
+    fn from(error: questions::Error) -> Failure {
+        Failure::Refused(stored::refused(error))
     }
 }
 

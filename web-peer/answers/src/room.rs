@@ -4,25 +4,25 @@ use super::count::LoadedCount;
 use super::link::{NodeLink, unexpected};
 use super::{Failure, blocks};
 use api::TableSummary;
-use base::ids::{DocumentId, JobId};
+use base::ids::JobId;
 use bytes::Bytes;
+use corpus::{Budget, Unlimited};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request};
 use node::sight::Sight;
-use node::state_machine::{BlockRef, Job, JobKind, JobOptions, JobState};
+use node::state_machine::{BlockRef, Job, JobState};
 use node::wire::invitation::Permission;
-use questions::Budget;
 use questions::report::counted;
 use std::rc::Rc;
 use std::sync::Arc;
-use stored::sides::{TOP, is_count_of};
+use stored::counts::{self, Progress};
 use stored::tables::ColumnCache;
-use stored::{
-    Catalogue, CorpusError, Selected, ServiceResult, Source, StoredCorpus, StoredList, request_error,
-    result_of, table_of,
-};
+use stored::{Catalogue, Selected, ServiceResult, Source, StoredList, request_error, result_of, table_of};
 
 const ALONE: &str = "this tab has answered from the texts that it holds, because the rest of the room is away. They may be incomplete or out of date";
+
+/// A comparison needs two.
+const RESULTS_KEPT: usize = 2;
 
 const COUNT_TIME_MAX_MS: f64 = 60_000.0;
 const COUNT_POLL_MS: u32 = 30;
@@ -37,18 +37,9 @@ pub struct Room {
     sight: Sight,
     columns: Rc<ColumnCache>,
     has_leader: bool,
-    /// The word list that was read last.
-    table: Option<LoadedCount>,
-    own_count: Option<OwnCount>,
+    pub fetched: Fetched,
     /// The last summary, by its query string. Several parts of the page ask for the same.
     pub summary: Option<(String, TableSummary)>,
-}
-
-/// The last word list that this worker has made itself.
-struct OwnCount {
-    /// See [`Selected::key`].
-    key: JobId,
-    count: LoadedCount,
 }
 
 impl Room {
@@ -61,8 +52,7 @@ impl Room {
             columns,
             word_rules: words::Mode::default(),
             has_leader: false,
-            table: None,
-            own_count: None,
+            fetched: Fetched::default(),
             summary: None,
         }
     }
@@ -86,27 +76,30 @@ impl Room {
         let of_texts = catalogue.texts.iter().flat_map(|text| &text.blocks);
         let of_tables = catalogue.tables.stored.iter().flat_map(|table| &table.listed.blocks);
         blocks::retain(&of_texts.chain(of_tables).map(|block| block.hash).collect());
-        self.table = None;
-        self.own_count = None;
+        self.fetched = Fetched::default();
         self.summary = None;
         self.catalogue = catalogue;
         Ok(())
     }
 
-    pub async fn jobs(&mut self) -> ServiceResult<Vec<Job>> {
+    /// Fetches the jobs, and forgets the results that no longer exist.
+    pub async fn refresh_jobs(&mut self) -> ServiceResult<()> {
         let Reply::Jobs(jobs) = self.node.ask(Request::ListJobs).await? else { return Err(unexpected()) };
-        Ok(jobs.into_iter().filter_map(|job| self.catalogue.job(job, self.sight)).collect())
+        let Fetched { jobs: seen, results } = &mut self.fetched;
+        *seen = jobs.into_iter().filter_map(|job| self.catalogue.job(job, self.sight)).collect();
+        results.retain(|result| seen.iter().any(|job| job.id == result.job && result_of(job).is_ok()));
+        Ok(())
     }
 
     /// The warning that every answer needs, if any.
-    pub fn warning(&self) -> Option<String> {
+    fn warning(&self) -> Option<String> {
         (!self.has_leader).then(|| ALONE.to_owned())
     }
 
     /// Fetches the texts of a question, and leaves out those that cannot be had.
     pub async fn load(&mut self, texts: &mut Selected) -> Result<(), Failure> {
         texts.check_tables()?;
-        let wanted = blocks_of(texts);
+        let wanted = texts.blocks();
         if wanted.iter().map(|block| u64::from(block.bytes)).sum::<u64>() > blocks::BYTES_MAX {
             let message =
                 format!("a tab answers questions about at most {} GiB of texts", blocks::BYTES_MAX >> 30);
@@ -123,7 +116,7 @@ impl Room {
             missing += rows.iter().filter(|is_selected| **is_selected).count();
             rows.fill(false);
         }
-        if missing > 0 && texts.documents.is_empty() && !texts.has_rows() {
+        if missing > 0 && texts.is_empty() {
             let message = "this tab holds none of these texts";
             return Err(request_error(ErrorCode::NotFound, message, "ask again when the room is back").into());
         }
@@ -132,8 +125,15 @@ impl Room {
                 .warnings
                 .push(format!("left out: {} that this tab does not hold", counted(missing as u64, "text")));
         }
-        if blocks_of(texts).iter().any(blocks::lacks_dictionaries) {
+        if texts.blocks().iter().any(blocks::lacks_dictionaries) {
             crate::load_dictionaries().await?;
+        }
+
+        texts.refine(&self.fetched)?;
+        texts.warnings.extend(self.warning());
+        let known = texts.count.job().cloned().or_else(|| texts.newest_count(self.fetched.jobs.clone()));
+        if let Some(job) = known {
+            self.load_result(&job).await;
         }
         Ok(())
     }
@@ -147,78 +147,59 @@ impl Room {
         Ok(content)
     }
 
-    /// The word list of a finished job.
-    pub async fn table(&mut self, job: &Job) -> ServiceResult<LoadedCount> {
-        let result = result_of(job)?;
-        if let Some(table) = self.table.as_ref().filter(|table| table.job == Some(job.id)) {
-            return Ok(table.clone());
+    /// The word list of the finished job that has this id.
+    pub async fn result(&mut self, id: &str) -> ServiceResult<LoadedCount> {
+        self.refresh_jobs().await?;
+        let unknown =
+            || request_error(ErrorCode::NotFound, "there is no such count", "count the texts again");
+        let job = self.fetched.job(id.parse().map_err(|_| unknown())?)?.ok_or_else(unknown)?;
+        result_of(&job)?;
+        self.load_result(&job).await;
+        self.fetched.result(&Arc::new(job))
+    }
+
+    /// Reads the word list of a finished job. If it cannot be read, questions no longer find the job, and count for themselves.
+    async fn load_result(&mut self, job: &Job) {
+        let Fetched { jobs, results } = &mut self.fetched;
+        if results.iter().any(|result| result.job == job.id) {
+            return;
+        }
+        if let Ok(result) = result_of(job) {
+            let _shows_in_reading = blocks::fetch(&self.node, result.table.clone()).await;
         }
 
-        blocks::fetch(&self.node, result.table.clone()).await?;
-        let table = Arc::new(table_of(job, blocks::read)?);
-        Ok(self.table.insert(LoadedCount { table, job: Some(job.id) }).clone())
+        let Ok(table) = table_of(job, blocks::read) else { return jobs.retain(|other| other.id != job.id) };
+        results.insert(0, LoadedCount { table: Arc::new(table), job: job.id });
+        results.truncate(RESULTS_KEPT);
     }
 
-    /// The count of exactly these texts, if the cluster has one that can be read.
-    pub async fn finished_count(&mut self, texts: &Selected, jobs: &[Job]) -> Option<LoadedCount> {
-        self.table(texts.newest_count(jobs)?).await.ok()
-    }
-
-    /// Counts loaded texts without the cluster, and keeps the result for the next question.
-    pub fn count_alone(&mut self, texts: &Selected) -> Result<LoadedCount, CorpusError> {
-        if let Some(count) = self.own_count(texts) {
-            return Ok(count);
-        }
-
-        let table = StoredCorpus::new(Fetched { count: None }, texts.clone()).count()?;
-        let count = LoadedCount { table: Arc::new(table), job: None };
-        self.own_count = Some(OwnCount { key: texts.key(), count: count.clone() });
-        Ok(count)
-    }
-
-    /// The last result of [`Room::count_alone`], if it is of exactly these texts.
-    pub fn own_count(&self, texts: &Selected) -> Option<LoadedCount> {
-        let own = self.own_count.as_ref()?;
-        (own.key == texts.key()).then(|| own.count.clone())
-    }
-
-    /// The cluster's count of exactly these texts. As on a server, it is made now if there is none: the page shows its totals, and selects
-    /// texts by its id. `None` if the cluster cannot count, and for the rows of tables.
-    pub async fn count_together(&mut self, texts: &Selected, jobs: &[Job]) -> Option<LoadedCount> {
-        if texts.newest_count(jobs).is_some()
-            || !self.has_leader
-            || texts.documents.is_empty()
-            || texts.has_rows()
+    /// Has the cluster count some texts, if that is wanted. Where it cannot, the question counts them itself.
+    pub async fn provide_count(&mut self, texts: &mut Selected) {
+        let Progress::Wanted(purpose) = texts.count else { return };
+        let mut job = None;
+        if self.has_leader
+            && let Ok(Some(id)) =
+                counts::start(&self.node, &self.catalogue, self.fetched.jobs.clone(), texts, purpose).await
         {
-            return self.finished_count(texts, jobs).await;
+            job = self.finished(id).await;
         }
 
-        let ids = texts.documents.iter().map(|text| text.id).collect();
-        let is_running = |job: &&Job| {
-            job.state == JobState::Running && is_count_of(job, &texts.documents, (texts.mode, JobKind::Words))
-        };
-        let job = match jobs.iter().find(is_running) {
-            Some(running) => running.id,
-            None => {
-                // A job that has failed or was cancelled keeps its id.
-                let common = Job::common_id(&ids, texts.mode, JobKind::Words);
-                let request = Request::SubmitJob {
-                    job: Some(common).filter(|id| jobs.iter().all(|job| job.id != *id)),
-                    documents: ids_of(texts),
-                    options: JobOptions { mode: texts.mode, top: TOP, verify: 1 },
-                    kind: JobKind::Words,
-                };
-                let Ok(Reply::Job(job)) = self.node.ask(request).await else { return None };
-                job.id
-            }
-        };
+        if let Some(job) = &job {
+            self.load_result(job).await;
+        }
+        job.take_if(|job| self.fetched.results.iter().all(|result| result.job != job.id));
+        if counts::settle(&self.node, texts, job).await.is_err() {
+            texts.count = Progress::Here;
+        }
+    }
 
-        // A count can wait for long, as for a member, and other questions wait for this one.
+    /// A count can wait for long, as for a member, and other questions wait for this one.
+    async fn finished(&self, job: JobId) -> Option<Job> {
         let deadline = js_sys::Date::now() + COUNT_TIME_MAX_MS;
         while js_sys::Date::now() < deadline {
             let Ok(Reply::Job(job)) = self.node.ask(Request::GetJob { job }).await else { return None };
             if job.state != JobState::Running {
-                return self.table(&job).await.ok();
+                return Some(*job);
             }
             TimeoutFuture::new(COUNT_POLL_MS).await;
         }
@@ -226,35 +207,40 @@ impl Room {
     }
 }
 
-fn ids_of(texts: &Selected) -> Vec<DocumentId> {
-    texts.documents.iter().map(|text| text.id).collect()
-}
-
-fn blocks_of(texts: &Selected) -> Vec<BlockRef> {
-    let of_rows = texts.groups().flat_map(|group| texts.tables.text_blocks(group));
-    texts.documents.iter().flat_map(|text| &text.blocks).chain(of_rows).copied().collect()
-}
-
-/// What has been fetched for a question.
+/// What has been fetched for a question, besides [blocks].
+#[derive(Default)]
 pub struct Fetched {
-    pub count: Option<LoadedCount>,
+    jobs: Vec<Job>,
+    /// The latest first.
+    results: Vec<LoadedCount>,
 }
 
-/// A question has the worker to itself.
-impl Budget for Fetched {}
+impl Fetched {
+    pub fn job(&self, id: JobId) -> ServiceResult<Option<Job>> {
+        Ok(self.jobs.iter().find(|job| job.id == id).cloned())
+    }
+}
 
 impl Source for Fetched {
-    type Count = LoadedCount;
+    type Result = LoadedCount;
 
+    /// A question has the worker to itself.
     fn budget(&self) -> &dyn Budget {
-        self
+        &Unlimited
     }
 
     fn read(&self, wanted: Vec<BlockRef>) -> impl Iterator<Item = ServiceResult<Bytes>> + Send {
         wanted.into_iter().map(blocks::read)
     }
 
-    fn finished_count(&self, _: &Selected) -> Result<Option<LoadedCount>, CorpusError> {
-        Ok(self.count.clone())
+    fn jobs(&self) -> ServiceResult<Vec<Job>> {
+        Ok(self.jobs.clone())
+    }
+
+    fn result(&self, job: &Arc<Job>) -> ServiceResult<LoadedCount> {
+        let missing = || {
+            request_error(ErrorCode::NotFound, "this tab does not hold that count", "count the texts again")
+        };
+        self.results.iter().find(|result| result.job == job.id).cloned().ok_or_else(missing)
     }
 }

@@ -1,32 +1,28 @@
 //! The routes of the HTTP API that the page needs for its answers, with the parameters that it uses.
 
-use super::count::LoadedCount;
 use super::room::{Fetched, Room};
 use super::{Failure, blocks};
-use base::ids::DocumentId;
+use base::ids::{DocumentId, JobId};
 use base::limits;
 use bridge::Attachment;
 use bytes::Bytes;
 use catalogue::{Answer, Query};
+use corpus::Unlimited;
 use js_sys::{Array, Uint8Array};
 use local::texts::Labels;
 use node::api::{ErrorCode, Reply, Request};
-use node::state_machine::{Job, JobKind};
-use questions::content_words::ContentWords;
-use questions::keywords::{Compare, Reference};
-use questions::matches::Listed;
-use questions::selection::Selection;
-use questions::word_list::{self, Order};
-use questions::{Analysis, Answered, Ask, Common, Listing, Question, Registry, Subject};
+use questions::keywords::Compare;
+use questions::word_list::{Order, Selection};
+use questions::{Analysis, Answered, Ask, Common, Listing, Question, Registry, Signature, Subject};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufWriter, Write};
-use stored::browsing::{Browsing, Summarising};
+use stored::browsing::Browsing;
 use stored::chosen::Stored;
-use stored::sides::{Counted, common_rules, sides};
-use stored::{Archive, Selected, ServiceResult, StoredCorpus, request_error};
+use stored::sides::Other;
+use stored::{Archive, Selected, ServiceResult, Wanted, request_error};
 use web_sys::Blob;
-use words::{Mode, ReportWord, lacks_dictionaries, prefix_as_counted};
+use words::{ReportWord, lacks_dictionaries, prefix_as_counted};
 
 type Outcome = Result<Attachment, Failure>;
 
@@ -38,15 +34,14 @@ pub async fn answer(room: &mut Room, path: &str) -> Outcome {
     match route.split('/').collect::<Vec<_>>()[..] {
         ["documents"] => list(room, parse(query)?),
         ["documents", text, "content"] => content(room, text, parse(query)?).await,
-        ["tables"] => summarise(room, query),
-        ["rows"] => browse(room, parse(query)?),
+        ["tables"] => summarise(room, query).await,
+        ["rows"] => browse(room, query).await,
         ["jobs", job, "words"] => words_of_job(room, job, query).await,
         ["stop-words"] => Ok(stop_words(parse(query)?)),
         ["compare"] => compare(room, query).await,
         ["download"] => download(room).await,
         _ => {
-            let Search { found, .. } =
-                questions::register(Search { name: route, found: None }).add::<ContentWords>();
+            let Search { found, .. } = questions::register_routes(Search { name: route, found: None });
             ask(room, found.ok_or(Failure::UnknownRoute)?, query).await
         }
     }
@@ -66,11 +61,11 @@ fn parse<T: DeserializeOwned>(query: &str) -> ServiceResult<T> {
 async fn shared_options(
     room: &mut Room,
     query: &str,
-    takes_analysis: bool,
+    signature: Signature,
 ) -> Result<(Common, Analysis), Failure> {
     let mut common: Common = parse(query)?;
     common.mode.get_or_insert(room.word_rules);
-    let mut analysis: Analysis = if takes_analysis { parse(query)? } else { Analysis::default() };
+    let mut analysis = parse::<Analysis>(query)?.for_signature(signature);
 
     let typed: Vec<(String, String)> = parse(query)?;
     let languages = common.stop_words.split(',').chain(analysis.forms.as_deref());
@@ -98,18 +93,17 @@ struct Presentation {
     limit: Option<u64>,
     cursor: Option<String>,
     labels: bool,
-    tables: bool,
 }
 
 /// A registered question. Only its last step depends on its type, which keeps the worker small.
 struct Registered {
-    takes_analysis: bool,
-    needs_count: bool,
+    signature: Signature,
+    key_of: fn(&str) -> Result<Option<JobId>, questions::Error>,
     answer: Answering,
 }
 
-/// Takes the query string, and at last the fingerprint of the texts.
-type Answering = fn(&str, (Common, Analysis), Selected, Fetched, Option<String>) -> Outcome;
+/// Takes the query string. It has no answer while the texts are wanted to be counted.
+type Answering = fn(&str, (Common, Analysis), &mut Selected, &Fetched) -> Result<Option<Attachment>, Failure>;
 
 struct Search<'a> {
     name: &'a str,
@@ -119,67 +113,43 @@ struct Search<'a> {
 impl Registry for Search<'_> {
     fn add<Q: Question>(mut self) -> Self {
         if Q::NAME == self.name {
-            let takes_analysis = !Q::SIGNATURE.analysis.is_empty();
-            self.found = Some(Registered { takes_analysis, needs_count: Q::NEEDS_COUNT, answer: run::<Q> });
+            self.found = Some(Registered { signature: Q::SIGNATURE, key_of: Q::key_of, answer: run::<Q> });
         }
         self
     }
 }
 
 async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
-    let options = shared_options(room, query, question.takes_analysis).await?;
-    let Common { documents, matches, .. } = &options.0;
-    let which = documents.as_ref().map_or("", Selection::as_str);
-    let jobs = room.jobs().await?;
-    let mut texts = room.catalogue.select(which, named(&jobs, which), options.0.word_rules(), &|| Ok(()))?;
-    let Presentation { labels, tables, .. } = parse(query)?;
-    let fingerprint = if labels { Some(texts.label()) } else { None };
-    if tables {
-        texts.listed_max = limits::SHOWN_ROWS_MAX;
-    }
+    let (common, analysis) = shared_options(room, query, question.signature).await?;
+    let Presentation { labels, cursor, .. } = parse(query)?;
+    let wanted = Wanted { labels, ..Wanted::new(&common, analysis.length()) };
+    let continued = cursor.as_deref().map_or(Ok(None), question.key_of)?;
 
+    room.refresh_jobs().await?;
+    let mut texts = room.catalogue.select(&wanted, continued, &|id| room.fetched.job(id), &Unlimited)?;
     room.load(&mut texts).await?;
-    texts.warnings.extend(room.warning());
-    let count = if texts.has_rows() {
-        // The question counts them itself, and their list keeps the result.
-        None
-    } else if question.needs_count {
-        room.count_together(&texts, &jobs).await
-    } else if let Some(count) = room.finished_count(&texts, &jobs).await {
-        Some(count)
-    } else if *matches == Listed::Always {
-        // Otherwise each search would count all texts to list the words that it matched.
-        room.count_alone(&texts).ok()
-    } else {
-        room.own_count(&texts)
-    };
-    (question.answer)(query, options, texts, Fetched { count }, fingerprint)
+    loop {
+        if let Some(answer) =
+            (question.answer)(query, (common.clone(), analysis.clone()), &mut texts, &room.fetched)?
+        {
+            return Ok(answer);
+        }
+        room.provide_count(&mut texts).await;
+    }
 }
 
 fn run<Q: Question>(
     query: &str,
     options: (Common, Analysis),
-    texts: Selected,
-    fetched: Fetched,
-    fingerprint: Option<String>,
-) -> Outcome {
+    texts: &mut Selected,
+    fetched: &Fetched,
+) -> Result<Option<Attachment>, Failure> {
     let Presentation { limit, cursor, .. } = parse(query)?;
     let mut ask = request::<Q>(query, options)?;
     ask.limit = Q::PAGING.map(|paging| limit.unwrap_or(paging.page));
     ask.cursor = cursor;
     ask.check()?;
-
-    let warnings = texts.warnings.clone();
-    let key = texts.has_rows().then(|| texts.key());
-    let mut answer = StoredCorpus::new(fetched, texts).with_key(key).answer(|corpus| ask.answer(corpus))?;
-    answer.warn(warnings);
-    answer.fingerprint = fingerprint;
-    Ok(json(&answer))
-}
-
-fn named<'a>(jobs: &'a [Job], id: &str) -> Option<&'a Job> {
-    let id = id.trim().parse().ok()?;
-    jobs.iter().find(|job| job.id == id)
+    Ok(stored::answer(fetched, texts, &ask)?.as_ref().map(json))
 }
 
 #[derive(Default, Deserialize)]
@@ -193,61 +163,31 @@ struct Sides {
 
 async fn compare(room: &mut Room, query: &str) -> Outcome {
     let Sides { a, b, top, reference_list } = parse(query)?;
-    let mut ask = request::<Compare>(query, shared_options(room, query, true).await?)?;
+    let mut ask = request::<Compare>(query, shared_options(room, query, Compare::SIGNATURE).await?)?;
     ask.limit = Some(top);
     ask.analysed.analysis.check(ask.common.word_rules())?;
 
-    let jobs = room.jobs().await?;
-    let b = if reference_list.is_some() { &a } else { &b };
-    let both = sides(&room.catalogue, &jobs, &a, b, &|| Ok(()))?;
-    let rules = common_rules(&both, ask.common.word_rules())?;
-    let mut warnings = stored::sides::warnings_of(&both);
-    warnings.extend(room.warning());
-    let [a, b] = both;
-
-    let target = (a.name, count(room, a.counted, &jobs, rules, &mut warnings).await?);
-    let reference = match reference_list {
-        Some(which) => {
-            let list = room.catalogue.word_list(&which)?;
-            (list.name().to_owned(), Reference::List(room.read_list(&list).await?))
-        }
-        None => (b.name, Reference::Count(count(room, b.counted, &jobs, rules, &mut warnings).await?)),
-    };
-
-    let mut answer = ask.compare(target, reference, None)?;
-    answer.warn(warnings);
-    Ok(json(&answer))
-}
-
-/// The word list of one side. Texts that the cluster cannot count are counted here.
-async fn count(
-    room: &mut Room,
-    side: Counted,
-    jobs: &[Job],
-    (mode, kind): (Mode, JobKind),
-    warnings: &mut Vec<String>,
-) -> Result<LoadedCount, Failure> {
-    let mut texts = match side {
-        Counted::Job(job) => return Ok(room.table(&job).await?),
-        Counted::Texts(texts) if kind == JobKind::Words => Selected::of(texts, mode),
-        Counted::Rows(texts) if kind == JobKind::Words => Selected { mode, warnings: Vec::new(), ..*texts },
-        Counted::Texts(_) | Counted::Rows(_) => {
-            return Err(
-                stored::sides::refusal("only one side is a count of phrases", "compare two counts").into()
-            );
-        }
-    };
-
-    if let Some(table) = room.finished_count(&texts, jobs).await {
-        return Ok(table);
+    let mut list = None;
+    if let Some(which) = reference_list {
+        let stored = room.catalogue.word_list(&which)?;
+        list = Some((stored.name().to_owned(), room.read_list(&stored).await?));
     }
 
-    room.load(&mut texts).await?;
-    warnings.append(&mut texts.warnings);
-    if let Some(count) = room.count_together(&texts, jobs).await {
-        return Ok(count);
+    room.refresh_jobs().await?;
+    let wanted = Wanted { which: a, ..Wanted::new(&ask.common, ask.analysed.analysis.length()) };
+    let other = Other::new(&b, list.is_some());
+    let mut sides = room.catalogue.sides(&wanted, other, &|id| room.fetched.job(id), &Unlimited)?;
+    for side in &mut sides {
+        room.load(&mut side.texts).await?;
     }
-    Ok(room.count_alone(&texts)?)
+    loop {
+        if let Some(answer) = stored::compare(&room.fetched, &mut sides, &ask, list.clone())? {
+            return Ok(json(&answer));
+        }
+        for side in &mut sides {
+            room.provide_count(&mut side.texts).await;
+        }
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -258,26 +198,19 @@ struct WordsOfJob {
     limit: Option<u64>,
 }
 
+/// The word list of a finished count, which can outlive its text.
 async fn words_of_job(room: &mut Room, job: &str, query: &str) -> Outcome {
     let WordsOfJob { prefix, min, limit } = parse(query)?;
-    let mut ask = request::<Listing>(query, shared_options(room, query, false).await?)?;
-    let jobs = room.jobs().await?;
-    let unknown = || request_error(ErrorCode::NotFound, "there is no such count", "count the texts again");
-    let job = named(&jobs, job).ok_or_else(unknown)?;
+    let mut ask = request::<Listing>(query, shared_options(room, query, Listing::SIGNATURE).await?)?;
+    let table = room.result(job).await?.table;
 
-    let mode = job.options.mode;
+    let mode = table.mode();
     ask.common.mode = Some(mode);
     let prefix = prefix_as_counted(mode, &prefix);
-    let selection = word_list::Selection {
-        prefix,
-        min,
-        order: Order::Count,
-        after: None,
-        only: None,
-        hidden: ask.hidden(mode),
-    };
-    let limit = limit.unwrap_or(limits::WORDS_PAGE_DEFAULT) as usize;
-    let (found, last) = selection.uncollated(&room.table(job).await?, limit)?;
+    let selection =
+        Selection { prefix, min, order: Order::Count, after: None, only: None, hidden: ask.hidden(mode) };
+    let (found, last) =
+        selection.uncollated(&*table, limit.unwrap_or(limits::WORDS_PAGE_DEFAULT) as usize)?;
 
     let words = found.iter().map(|(word, rank)| ReportWord::new(word, rank.count)).collect();
     let list = api::WordList { words, cursor: last.map(|last| last.to_string()) };
@@ -297,19 +230,31 @@ fn list(room: &Room, Which { documents }: Which) -> Outcome {
     Ok(json(&serde_json::json!({ "documents": ids })))
 }
 
+/// The texts of a summary or a page of rows. Only a search reads them.
+async fn browsed(room: &mut Room, query: &str) -> Result<Selected, Failure> {
+    let Wanted { which, mentioning, .. } = Wanted::new(&parse(query)?, 1);
+    let mut texts = room.catalogue.browsed(&which, room.word_rules)?;
+    if let Some(search) = mentioning {
+        room.load(&mut texts).await?;
+        texts.keep_mentioning(&room.fetched, &search, true)?;
+    }
+    Ok(texts)
+}
+
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Summary {
-    documents: String,
     field: String,
-    countable: bool,
 }
 
-fn summarise(room: &mut Room, query: &str) -> Outcome {
-    let Summary { documents, field, countable } = parse(query)?;
+async fn summarise(room: &mut Room, query: &str) -> Outcome {
+    let Summary { field } = parse(query)?;
     let summary = match room.summary.take() {
         Some((known, summary)) if known == query => summary,
-        _ => room.catalogue.summarise(Summarising { which: &documents, field: &field, countable })?,
+        _ => {
+            let texts = browsed(room, query).await?;
+            room.catalogue.summarise(texts, &field)
+        }
     };
     Ok(json(&room.summary.insert((query.to_owned(), summary)).1))
 }
@@ -317,7 +262,6 @@ fn summarise(room: &mut Room, query: &str) -> Outcome {
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Page {
-    documents: String,
     search: String,
     sort: String,
     descending: bool,
@@ -326,9 +270,11 @@ struct Page {
     limit: usize,
 }
 
-fn browse(room: &Room, Page { documents, search, sort, descending, after, offset, limit }: Page) -> Outcome {
-    let page = Browsing { which: &documents, search: &search, sort: &sort, descending, after, offset, limit };
-    Ok(json(&room.catalogue.browse(page)?))
+async fn browse(room: &mut Room, query: &str) -> Outcome {
+    let Page { search, sort, descending, after, offset, limit } = parse(query)?;
+    let texts = browsed(room, query).await?;
+    let page = Browsing { search: &search, sort: &sort, descending, after, offset, limit };
+    Ok(json(&room.catalogue.browse(texts, page)?))
 }
 
 #[derive(Deserialize)]

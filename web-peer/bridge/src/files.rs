@@ -40,6 +40,11 @@ impl From<Sheet<'_>> for OwnedSheet {
 }
 
 impl OwnedSheet {
+    /// Appends rows that have its columns.
+    pub fn extend(&mut self, rows: Vec<Vec<Cell>>) {
+        self.rows.extend(rows);
+    }
+
     /// Drops the rows after so many cells, and returns their number.
     pub fn keep_cells(&mut self, cells: usize) -> usize {
         let kept = self.rows.len().min(cells / self.head.len().max(1));
@@ -75,6 +80,10 @@ pub enum FromFiles {
     Progress(u64),
     /// The file is a room's download with tables, which only [`ToFiles::ReadGroups`] yields.
     HasTables,
+    /// The page revokes this object URL once it has stored the rows before it. The worker waits for that.
+    BatchEnd {
+        url: String,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,5 +1,6 @@
 //! Reads a table by rows, and passes each group on as soon as it is full.
 
+use super::pacing::Pacing;
 use super::{BlobFile, PageSink, choice, failure};
 use bridge::files::FromFiles;
 use bridge::import::Group;
@@ -14,6 +15,7 @@ use web_sys::Blob;
 struct Streaming<'a> {
     target: &'a JsValue,
     sink: PageSink<'a>,
+    pacing: Pacing,
 }
 
 pub fn read(
@@ -23,16 +25,17 @@ pub fn read(
     blob: Blob,
     sink: PageSink<'_>,
 ) -> io::Result<()> {
-    let mut streaming = Streaming { target, sink };
+    let mut streaming = Streaming { target, sink, pacing: Pacing::default() };
     let read = extraction.with_groups(true).read(name, BlobFile::new(blob), &mut streaming);
     read.or_else(|why| streaming.refused(name, why))
 }
 
+/// Returns the number of bytes that it has sent.
 fn send(
     target: &JsValue,
     sink: &PageSink<'_>,
     RowGroup { mut rows, text_columns, downloaded }: RowGroup,
-) -> io::Result<()> {
+) -> io::Result<u32> {
     if downloaded.is_none() {
         rows.columns.rename_cells(|header| choice::field_of(sink.choice, header));
     }
@@ -47,10 +50,12 @@ fn send(
     };
 
     let columns = rows.columns.encode();
-    let bytes = Uint8Array::new_with_length(group.text_bytes + columns.len() as u32);
+    let length = group.text_bytes + columns.len() as u32;
+    let bytes = Uint8Array::new_with_length(length);
     bytes.subarray(0, group.text_bytes).copy_from(&rows.texts);
-    bytes.subarray(group.text_bytes, bytes.length()).copy_from(&columns);
-    post_with(target, &FromFiles::Rows(group), Attachment::Bytes(bytes)).map_err(failure)
+    bytes.subarray(group.text_bytes, length).copy_from(&columns);
+    post_with(target, &FromFiles::Rows(group), Attachment::Bytes(bytes)).map_err(failure)?;
+    Ok(length)
 }
 
 impl Streaming<'_> {
@@ -72,7 +77,8 @@ impl TextSink for Streaming<'_> {
     }
 
     fn rows(&mut self, group: RowGroup) -> io::Result<()> {
-        send(self.target, &self.sink, group)
+        let bytes = send(self.target, &self.sink, group)?;
+        self.pacing.note_sent(self.target, bytes).map_err(failure)
     }
 
     fn remark(&mut self, remark: Remark) -> io::Result<()> {

@@ -3,6 +3,7 @@
 
 mod choice;
 mod groups;
+mod pacing;
 
 use bridge::files::{Choice, FromFiles, OwnedSheet, RefusedFile, TextOfFile, TextsOfJob, ToFiles};
 use bridge::{Attachment, from_value, on_demand, post, post_with};

@@ -50,14 +50,15 @@ async fn seven_clicks_lead_from_a_table_to_the_share_of_unhappy_reviews_by_month
     tab.type_into("#filter-date .from", "2024-07").await;
     tab.type_into("#filter-date .to", "2024-09-30\u{e007}").await;
     shows(&tab, "#remaining", "60 of 600").await;
-    for name in ["words", "context", "phrases", "keywords", "variety", "rows"] {
+    for name in ["words", "context", "keywords", "variety", "rows"] {
         tab.click(&format!("#tab-{name}")).await;
         tab.until(&format!("document.querySelector('#tab-{name}').ariaCurrent"), TIMEOUT).await;
         shows(&tab, "#remaining", "60 of 600").await;
     }
-    shows(&tab, "#rows .asked", "60 rows").await;
+    // The search still holds: in July to September, 7, 8 and 9 unhappy reviews mention a refund.
+    shows(&tab, "#rows .asked", "24 rows").await;
     tab.click("#clear-filter").await;
-    shows(&tab, "#rows .asked", "600 rows").await;
+    shows(&tab, "#rows .asked", "318 rows").await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }

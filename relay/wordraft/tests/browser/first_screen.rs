@@ -11,11 +11,10 @@ const SCREENS: [(&str, u32, u32); 2] = [("laptop", 1366, 768), ("phone", 390, 75
 const CONTROLS_MAX: usize = 18;
 
 /// Each tab with a search, and its first chart. A list is too long for any screen, so its first rows stand for it.
-const TABS: [(&str, &str, &str); 9] = [
+const TABS: [(&str, &str, &str); 8] = [
     ("words", "", "#frequent .cloud"),
     ("trend", "", "#trend .multiples"),
     ("keywords", "", "#typical-words .multiples"),
-    ("phrases", "", ".phrases tbody tr:nth-child(10)"),
     ("variety", "", "#richest table"),
     ("context", "steam", "#concordance tbody tr:nth-child(5)"),
     ("read", "steam", "#reader article p"),

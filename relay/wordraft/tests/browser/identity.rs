@@ -42,7 +42,8 @@ impl Room {
     /// Waits until the texts and rows that count are as expected, and returns them by name.
     async fn see(&self, what: &str, is_right: impl Fn(&[Value]) -> bool) -> Vec<Value> {
         until(what, TIMEOUT, async || {
-            let list = self.relay.room().get("documents").await.map_err(|error| error.to_string())?.json();
+            let list =
+                self.relay.room().get("documents?offset=0").await.map_err(|error| error.to_string())?.json();
             let mut texts = list["documents"].as_array().cloned().unwrap_or_default();
             texts.retain(|text| text["replaced_by"].is_null());
             texts.sort_by_key(|text| text["name"].to_string());

@@ -17,6 +17,7 @@ mod away;
 mod barriers;
 mod class;
 mod cluster;
+mod combined;
 mod counter;
 mod crash;
 mod disturbed_counts;

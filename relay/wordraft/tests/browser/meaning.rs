@@ -59,7 +59,6 @@ async fn a_french_text_is_offered_french_rules_for_the_room_and_a_search_names_w
 
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
-    tab.click("#all-words").await;
     shows(&tab, "#language-rules", "French rules").await;
     tab.click("#language-rules button").await;
     tab.until("!document.querySelector('#language-rules')", TIMEOUT).await;
@@ -89,7 +88,6 @@ async fn a_guessed_stop_list_hides_no_topic_of_another_language() {
 
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
-    tab.click("#all-words").await;
     shows(&tab, ".hiding", "common English and German words").await;
     shows(&tab, "#frequent tbody th", "war").await;
 }
@@ -104,7 +102,6 @@ async fn a_word_list_that_begins_with_pieces_of_links_offers_to_keep_them_whole(
 
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
-    tab.click("#all-words").await;
     shows(&tab, "#total-words", "10").await;
 
     tab.click("#link-rules button").await;

@@ -111,7 +111,7 @@ async fn store(room: &Http) {
     }
 }
 
-const ROWS: &str = "[...document.querySelectorAll('#phrases tbody th')].map((phrase) => phrase.innerText)";
+const ROWS: &str = "[...document.querySelectorAll('#frequent tbody th')].map((phrase) => phrase.innerText)";
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test"]
@@ -121,24 +121,26 @@ async fn phrases_are_counted_once_searched_and_asked_about() {
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
-    tab.click("#tab-phrases").await;
-    tab.until(&format!("{ROWS}.length == 20"), TIMEOUT).await;
-    assert_eq!(tab.run(&format!("return {ROWS}[0]")).await, "the old ship", "50 times");
+    tab.click("#tab-words").await;
+    tab.choose("#length", "3").await;
+    tab.until(&format!("{ROWS}.length == 20 && {ROWS}[0] == 'the old ship'"), TIMEOUT).await;
 
-    tab.click("#phrases .more").await;
+    tab.click("#frequent .more").await;
     tab.until(&format!("{ROWS}.length > 20"), TIMEOUT).await;
-    tab.type_into("#begin", "rose").await;
+    tab.type_into("#begins", "rose").await;
     tab.until(&format!("{ROWS}.every((phrase) => phrase.startsWith('rose'))"), TIMEOUT).await;
     tab.has_no_barriers("phrases").await;
 
     let address = tab.run("return location.href").await.as_str().unwrap().to_owned();
-    assert!(address.contains("?phrases=3"), "{address}");
-    let other = browser.open(&address).await;
+    assert!(address.contains("?frequent=words&length=3"), "{address}");
+    // Earlier releases had a tab for phrases, and links to it.
+    let other = browser.open(&address.replace("frequent=words&length=3", "phrases=3")).await;
     other.until(&format!("{ROWS}.length == 20"), TIMEOUT).await;
     let jobs = relay.room().get("jobs").await.unwrap().ok().json();
-    assert_eq!(jobs["jobs"].as_array().unwrap().len(), 1, "the second tab has the same count: {jobs}");
+    let of_phrases = jobs["jobs"].as_array().unwrap().iter().filter(|job| job["sequence"] == 3);
+    assert_eq!(of_phrases.count(), 1, "the second tab has the same count: {jobs}");
 
-    other.click("#phrases tbody button").await;
+    other.click("#frequent tbody button").await;
     other.until("document.querySelector('#headline')?.innerText.includes('Rank')", TIMEOUT).await;
     let headline = other.text("#headline").await;
     assert!(headline.contains("Times\n50\n") && headline.contains("Rank\n1 of "), "{headline}");
@@ -210,10 +212,12 @@ async fn a_view_only_link_shows_figures_and_neither_lines_nor_phrases() {
     let token = RoomToken::member("correct-horse");
     let room = Http::with_token(&relay.room().url(""), &token.to_text());
     store(&room).await;
+    room.get("words").await.unwrap().ok();
     let watch = Invitation::new(&token, &"lobby".parse().unwrap(), Permission::View, None);
     let browser = Browser::start().await;
-    let watching = browser.open(&format!("{}?phrases=2#{watch}", relay.link())).await;
-    watching.until("document.querySelector('#phrases')?.innerText.includes('View-only')", TIMEOUT).await;
+    let watching = browser.open(&format!("{}?phrases=2&mentioning=sea#{watch}", relay.link())).await;
+    watching.until(&format!("{ROWS}.includes('rose') && !{ROWS}.join().includes(' ')"), TIMEOUT).await;
+    assert_eq!(watching.run("return document.querySelector('#length, #mentioning')").await, json!(null));
 
     let texts = room.get("documents").await.unwrap().ok().json();
     let ids: Vec<_> = texts["documents"].as_array().unwrap().iter().map(|text| &text["id"]).collect();
@@ -227,8 +231,7 @@ async fn a_view_only_link_shows_figures_and_neither_lines_nor_phrases() {
 
     asked(&watching, "sea").await;
     watching.until("document.querySelector('#dispersion')?.innerText.includes('Short texts')", TIMEOUT).await;
-    let text =
-        "return document.querySelector('#concordance, #collocates, #dispersion td button, #dispersion svg')";
+    let text = "return document.querySelector('#concordance, #collocates, #dispersion td button, #dispersion svg, #mention')";
     assert_eq!(watching.run(text).await, json!(null));
     watching.has_no_barriers("watching-word").await;
     let errors = browser.console_errors().await;
@@ -256,9 +259,11 @@ async fn trends_and_variety_have_plots_with_tables_behind_them() {
 
     tab.click("#tab-variety").await;
     tab.until("document.querySelectorAll('#variety .figures tbody tr').length == 3", TIMEOUT).await;
-    assert!(tab.text("#variety .figures tbody").await.contains('–'), "no text has 1,000 words");
+    // No text has 1,000 words.
+    tab.choose("#variety select", "1000").await;
+    tab.until("document.querySelector('#variety .figures tbody')?.innerText.includes('–')", TIMEOUT).await;
     tab.choose("#variety select", "100").await;
-    tab.until("document.querySelector('#variety .figures tbody').innerText.includes('0.09')", TIMEOUT).await;
+    tab.until("document.querySelector('#variety .figures tbody')?.innerText.includes('0.09')", TIMEOUT).await;
     tab.click("#variety .explained .small").await;
     assert!(tab.text("#variety .formulas").await.contains('/'));
     tab.until("document.querySelector('#zipf .point')", TIMEOUT).await;
@@ -343,21 +348,22 @@ async fn stop_words_are_hidden_by_default() {
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
-    tab.click("#tab-phrases").await;
+    tab.click("#tab-words").await;
+    tab.choose("#length", "3").await;
     tab.until(&format!("{ROWS}[0] == 'the old ship'"), TIMEOUT).await;
-    tab.click("#phrases .hiding summary").await;
-    let english = "[...document.querySelectorAll('#phrases .hiding label')].find((label) => label.innerText.startsWith('English'))";
+    tab.click("#frequent .hiding summary").await;
+    let english = "[...document.querySelectorAll('#frequent .hiding label')].find((label) => label.innerText.startsWith('English'))";
     tab.until(english, TIMEOUT).await;
     tab.run(&format!("{english}.click()")).await;
     tab.until(&format!("{ROWS}.length && !{ROWS}.some((phrase) => phrase.startsWith('the '))"), TIMEOUT)
         .await;
-    assert!(tab.text("#phrases .hiding p").await.contains("common English words"));
+    assert!(tab.text("#frequent .hiding p").await.contains("common English words"));
 
     // The next time too.
     tab.reload().await;
     tab.until(&format!("{ROWS}.length && !{ROWS}.some((phrase) => phrase.startsWith('the '))"), TIMEOUT)
         .await;
-    tab.click("#phrases .hiding p button").await;
+    tab.click("#frequent .hiding p button").await;
     tab.until(&format!("{ROWS}[0] == 'the old ship'"), TIMEOUT).await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");

@@ -89,7 +89,6 @@ async fn the_common_words_of_each_language_are_hidden() {
         relay.room().post("documents?name=text", text).await.unwrap().ok();
     }
     let tab = browser.open(&relay.link()).await;
-    tab.click("#all-words").await;
     tab.until("document.querySelectorAll('#frequent .cloud text').length == 2", TIMEOUT).await;
     let words = "return [...document.querySelectorAll('#frequent tbody th')].map((it) => it.innerText)";
     assert_eq!(tab.run(words).await, json!(["käfer", "whale"]));

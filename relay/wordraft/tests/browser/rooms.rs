@@ -193,7 +193,6 @@ async fn every_link_that_the_page_copies_allows_what_it_says_and_only_in_its_roo
         ("read", 2, false),
         ("trend", 1, true),
         ("keywords", 1, true),
-        ("phrases", 1, true),
         ("variety", 1, true),
         ("frequencies", 1, true),
     ];

@@ -12,7 +12,7 @@ pub async fn save(tab: &Tab) {
 }
 
 /// Runs the commands of the latest saved answer in a shell, and returns their output.
-async fn run_commands(tab: &Tab, relay: &TestRelay) -> String {
+pub async fn run_commands(tab: &Tab, relay: &TestRelay) -> String {
     let script = "return [...document.querySelectorAll('#saved article:first-child .commands code')].map(it => it.textContent)";
     let commands: Vec<String> = serde_json::from_value(tab.run(script).await).unwrap();
     assert!(!commands.is_empty());
@@ -101,7 +101,6 @@ async fn the_commands_of_every_saved_answer_run() {
         ("words", "#frequent table"),
         ("context", "#concordance"),
         ("keywords", "#typical-words caption"),
-        ("phrases", "#phrases table"),
         ("variety", "#variety table"),
     ];
     for (saved, (name, answer)) in (1..).zip(answers) {

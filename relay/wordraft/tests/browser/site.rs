@@ -110,7 +110,6 @@ async fn ask_every_question(tab: &Tab, files: &Path) {
     let answers = [
         ("trend", "#trend svg"),
         ("keywords", "#typical-words .charts, .cards"),
-        ("phrases", "#phrases table"),
         ("variety", "#variety table"),
         ("frequencies", ".answers table"),
         ("rows", "#rows td.text"),
@@ -124,6 +123,12 @@ async fn ask_every_question(tab: &Tab, files: &Path) {
             Value::Null
         );
     }
+
+    tab.click("#tab-words").await;
+    tab.choose("#length", "2").await;
+    shows(tab, "#frequent .ranking th", "Phrase").await;
+    tab.choose("#length", "1").await;
+    shows(tab, "#frequent .ranking th", "Word").await;
 }
 
 async fn work_online_and_offline(start: impl AsyncFn(TempDir) -> Browser) {

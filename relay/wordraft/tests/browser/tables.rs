@@ -12,9 +12,14 @@ async fn open(browser: &Browser, relay: &TestRelay) -> Tab {
     tab
 }
 
+/// Only a page of the list has each row of a table.
 async fn see_stored(relay: &TestRelay, what: &str, is_right: impl Fn(&[Value]) -> bool) {
+    see_listed(relay, "documents?offset=0", what, is_right).await;
+}
+
+async fn see_listed(relay: &TestRelay, path: &str, what: &str, is_right: impl Fn(&[Value]) -> bool) {
     until(what, TIMEOUT, async || {
-        let list = relay.room().get("documents").await.map_err(|error| error.to_string())?.json();
+        let list = relay.room().get(path).await.map_err(|error| error.to_string())?.json();
         let texts = list["documents"].as_array().unwrap();
         if is_right(texts) {
             Ok(())
@@ -110,7 +115,8 @@ async fn a_cancelled_import_leaves_nothing_and_a_finished_one_is_one_entry() {
     tab.until("document.querySelector('#use-table')", 4 * TIMEOUT).await;
     tab.click("#use-table").await;
     tab.until("document.querySelector('#job[data-state=done]')", 4 * TIMEOUT).await;
-    see_stored(&relay, "one table", |texts| texts.len() == 1 && texts[0]["rows"] == 120_000).await;
+    see_listed(&relay, "documents", "one table", |texts| texts.len() == 1 && texts[0]["rows"] == 120_000)
+        .await;
 
     tab.click("#tables .name").await;
     shows(&tab, "#rows .asked", "120,000 rows").await;

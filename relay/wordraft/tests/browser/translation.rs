@@ -32,7 +32,6 @@ async fn a_translated_page_keeps_updating_and_leaves_the_texts_alone() {
         ("#concordance .place button", ".passage", "zzmar"),
         ("#tab-trend font", "#trend .asked", "zzsol"),
         ("#tab-keywords font", "#distinctive", "zzmar"),
-        ("#tab-phrases font", ".phrases", "zzsol zzmar zzrio"),
         ("#tab-frequencies font", ".sheet", "zzsol"),
         ("#tab-variety font", "#variety", "zzother"),
         ("#to-keys font", "#tree", "zzkey"),
@@ -51,9 +50,10 @@ async fn a_translated_page_keeps_updating_and_leaves_the_texts_alone() {
     browser.open(&relay.link()).await.joined().await;
     see(&tab, "#connection", "2 TABS").await;
     tab.click("#to-texts").await;
-    tab.click("#tab-phrases").await;
+    tab.click("#tab-words").await;
     tab.choose("#length", "4").await;
-    see(&tab, ".phrases", "zzsol zzmar zzrio zzsol").await;
+    see(&tab, "#frequent .ranking", "zzsol zzmar zzrio zzsol").await;
+    mistranslated.extend(tab.run(MISTRANSLATED).await.as_array().cloned().unwrap());
     tab.leave().await;
     see(&tab, ".notice h2", "YOU HAVE LEFT").await;
     let errors = browser.console_errors().await;

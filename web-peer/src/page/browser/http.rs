@@ -37,7 +37,7 @@ pub async fn call<T: DeserializeOwned>(method: &str, path: &str, body: Option<St
 }
 
 /// The body of the answer to `GET path`, below the room's address; otherwise why there is none.
-async fn get(path: &str, stop: &AbortSignal) -> Result<String, String> {
+pub async fn get(path: &str, stop: &AbortSignal) -> Result<String, String> {
     Error::check_path(path).map_err(|error| api::one_line(&error.message, &error.hint))?;
     let answer = RoomAddress::here()?.fetch(path, Some(stop)).await.map_err(|_| LOST)?;
     if !answer.ok() {

@@ -4,7 +4,7 @@ use super::svg::{Canvas, colour, length};
 use super::{Chart, Content, Drawing, Props, offer};
 use crate::page::browser::address;
 use crate::page::browser::format::capitalised;
-use crate::page::state::request::{HasTables, Options};
+use crate::page::state::request::Options;
 use crate::page::state::top_words::WordCount;
 use crate::page::state::word_rules::has_usual_totals;
 use crate::page::state::word_uses::use_uses;
@@ -131,9 +131,6 @@ pub fn CloudFigure(FigureProps { title, bars, job, on_word }: &FigureProps) -> H
     let mut options = Options::default().among(&job.map(|job| job.id.to_string()).unwrap_or_default());
     options.common.mode =
         Some(job.map_or(Mode::Words, |job| job.options.mode.current()).toggled(WordOptions::CASE));
-    if use_context::<HasTables>().is_some_and(|it| it.0) {
-        options = options.with_tables();
-    }
     let uses = use_uses(spellings, &options);
 
     let count = |word: &str| uses.iter().find(|(other, _)| other == word).map_or(0, |(_, count)| *count);

@@ -15,6 +15,9 @@ use yew::prelude::*;
 /// The number of rows at first, and after each click.
 const SHOWN: [usize; 3] = [20, 100, 1000];
 
+/// A cloud of more phrases would be too small to read.
+const CLOUD_PHRASES_MAX: usize = 24;
+
 pub struct Entry {
     pub bar: WordCount,
     pub forms: Option<String>,
@@ -39,6 +42,7 @@ impl Ranking {
     pub fn view(
         &self,
         of: &str,
+        has_phrases: bool,
         job: Option<&Rc<Job>>,
         columns: &[&str],
         entries: &[Entry],
@@ -48,13 +52,16 @@ impl Ranking {
             return html! { <p class="quiet">{ sentences::NO_WORDS }</p> };
         };
         let step = self.0.clone();
-        let title = format!("Frequent words: {of}");
+        let entries_are = sentences::entries(has_phrases);
+        let title = format!("Frequent {entries_are}: {of}");
         let shown = &entries[..entries.len().min(SHOWN[*step])];
         let chart = Chart::of_rows(
             &title,
             "Number of uses.",
             shown.iter().map(|entry| Row::from(&entry.bar)).collect(),
         );
+
+        let in_cloud = entries.iter().take(if has_phrases { CLOUD_PHRASES_MAX } else { usize::MAX });
 
         let row = |Entry { bar, forms, figures }: &Entry| {
             let word = bar.label.clone();
@@ -69,14 +76,14 @@ impl Ranking {
         };
         html! {
             <div class="charts">
-                <CloudFigure title={title.clone()} bars={entries.iter().map(|entry| entry.bar.clone()).collect::<Vec<_>>()} job={job.cloned()} {on_word} />
+                <CloudFigure title={title.clone()} bars={in_cloud.map(|entry| entry.bar.clone()).collect::<Vec<_>>()} job={job.cloned()} {on_word} />
                 <div>
                     <table class="bars ranking">
-                        <thead><tr>{ headings(&["Word"], &["Times"]) }<td />{ headings(&[], columns) }</tr></thead>
+                        <thead><tr>{ headings(&[if has_phrases { "Phrase" } else { "Word" }], &["Times"]) }<td />{ headings(&[], columns) }</tr></thead>
                         <tbody>{ for shown.iter().map(row) }</tbody>
                     </table>
                     if *step + 1 < SHOWN.len() && (shown.len() < entries.len() || shown.len() == self.limit()) {
-                        <button class="link more" onclick={move |_| step.set(*step + 1)}>{ "More words" }</button>
+                        <button class="link more" onclick={move |_| step.set(*step + 1)}>{ format!("More {entries_are}") }</button>
                     }
                     { offer("bar chart", &chart, "") }
                 </div>

@@ -10,7 +10,7 @@ use base::limits;
 use futures_util::future::LocalBoxFuture;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply};
-use node::state_machine::{JobKind, TextFields};
+use node::state_machine::TextFields;
 use words::Mode;
 
 /// Retry for five minutes, as uploads do, to outlast a restart of the relay.
@@ -85,7 +85,7 @@ impl Controller {
         let is_temporary = |code| matches!(code, ErrorCode::NotReady | ErrorCode::NoQuorum | ErrorCode::Busy);
         let mut attempt = 1;
         loop {
-            match self.ask(counting(None, documents.clone(), mode, JobKind::Words)).await? {
+            match self.ask(counting(None, documents.clone(), mode)).await? {
                 Ok(Reply::Job(job)) => {
                     self.select(job.id);
                     return Some(job.id);

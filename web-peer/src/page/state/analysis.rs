@@ -1,29 +1,41 @@
-//! Word forms, regular expressions and parts: the settings that the questions share.
+//! Word forms, regular expressions, parts and the length of phrases: the settings that the questions share.
 
 use super::model::Model;
-use super::question::settings_of_address;
+use super::question::{PHRASES, settings_of_address};
 use super::word_lists;
 use crate::page::browser::address;
 use crate::page::browser::format::capitalised;
 use crate::page::browser::http::parameters;
 use questions::Analysis;
+use words::NgramLength;
 use yew::html::ChildrenProps;
 use yew::prelude::*;
 
 /// In the address.
-const NAMES: [&str; 5] = ["forms", "lemmas", "regex", "parts", "headings"];
+const NAMES: [&str; 6] = ["forms", "lemmas", "regex", "parts", "headings", "length"];
 
 pub fn of_address() -> Option<Analysis> {
-    let [forms, lemmas, regex, parts, headings] = settings_of_address(NAMES)?;
+    let [forms, lemmas, regex, parts, headings, length] = settings_of_address(NAMES)?;
     if address::hides_texts() {
         return Some(Analysis { forms, ..Analysis::default() });
     }
-    Some(Analysis { forms, lemmas, regex: regex.is_some(), parts, headings, ..Analysis::default() })
+
+    let [phrases] = settings_of_address([PHRASES])?;
+    let length = length.or(phrases).and_then(|length| length.parse().ok());
+    let length = length.filter(|length| (2..=NgramLength::MAX).contains(length));
+    Some(Analysis { forms, lemmas, regex: regex.is_some(), parts, headings, length, ..Analysis::default() })
 }
 
-pub fn in_address(Analysis { forms, lemmas, regex, parts, headings, .. }: &Analysis) -> String {
-    let values =
-        [forms.as_deref(), lemmas.as_deref(), regex.then_some("true"), parts.as_deref(), headings.as_deref()];
+pub fn in_address(Analysis { forms, lemmas, regex, parts, headings, length, .. }: &Analysis) -> String {
+    let length = length.map(|length| length.to_string());
+    let values = [
+        forms.as_deref(),
+        lemmas.as_deref(),
+        regex.then_some("true"),
+        parts.as_deref(),
+        headings.as_deref(),
+        length.as_deref(),
+    ];
     let pairs = NAMES.into_iter().zip(values.map(Option::unwrap_or_default));
     parameters(&pairs.collect::<Vec<_>>())
 }

@@ -20,14 +20,15 @@ pub struct Basis {
 }
 
 impl Basis {
-    /// Those of the answers about exactly this selection.
+    /// Those of the answers about exactly this selection, which no search has narrowed.
     pub fn fingerprints_of(&self, selection: &str) -> Vec<String> {
         let parameter =
             |path: &str| path.split(['?', '&']).find(|it| it.starts_with("documents=")).map(str::to_owned);
         let wanted = parameter(
             &Request::get("").parameter("documents", Some(selection).filter(|it| !it.is_empty())).into_path(),
         );
-        let requests = self.requests.iter().filter(|path| parameter(path) == wanted);
+        let requests =
+            self.requests.iter().filter(|path| parameter(path) == wanted && !path.contains("mentioning="));
         requests.filter_map(|path| self.fingerprints.get(path).cloned()).collect()
     }
 }

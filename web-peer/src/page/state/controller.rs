@@ -373,9 +373,15 @@ fn tabs_channel() -> String {
     format!("wordraft/relay-{}", if address::is_secure() { 0 } else { crate::channel::random_number() })
 }
 
-/// A count of these texts together. Members that submit the same `job` share it.
-pub fn counting(job: Option<JobId>, documents: Vec<DocumentId>, mode: Mode, kind: JobKind) -> Request {
-    Request::SubmitJob { job, documents, options: JobOptions { mode, top: TOP, verify: 1 }, kind }
+/// A count of the words of these texts together. Members that submit the same `job` share it.
+pub fn counting(job: Option<JobId>, documents: Vec<DocumentId>, mode: Mode) -> Request {
+    let options = JobOptions { mode, top: TOP, verify: 1 };
+    Request::SubmitJob { job, documents, options, kind: JobKind::Words, left_out: Vec::new() }
+}
+
+/// Deletes texts with their results, and cancels the counts that read them.
+pub fn deleting(ids: Vec<DocumentId>) -> Request {
+    Request::DeleteTexts { ids, rows: Vec::new(), keeps_results: false }
 }
 
 pub fn describe(error: &RequestError) -> String {

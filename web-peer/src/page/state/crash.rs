@@ -184,7 +184,7 @@ impl Runner {
             }
             None => {}
         }
-        self.controller.change(counting(Some(id), vec![text], mode, JobKind::Words)).await?;
+        self.controller.change(counting(Some(id), vec![text], mode)).await?;
         Ok(id)
     }
 

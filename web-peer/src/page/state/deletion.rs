@@ -2,7 +2,7 @@
 //!
 //! People who leave the page meanwhile believe that they have deleted the text, so leaving ends the wait.
 
-use super::controller::Controller;
+use super::controller::{Controller, deleting};
 use super::model::{Action, Deletion};
 use crate::page::browser::address;
 use crate::page::browser::lifecycle::Listener;
@@ -10,7 +10,7 @@ use base::ids::DocumentId;
 use futures_util::future::join_all;
 use gloo_timers::callback::Interval;
 use gloo_timers::future::TimeoutFuture;
-use node::api::{ErrorCode, Request};
+use node::api::ErrorCode;
 use std::collections::BTreeMap;
 use web_sys::window;
 use yew::platform::spawn_local;
@@ -88,20 +88,11 @@ impl Controller {
         let Some(Pending { copies, .. }) = self.deletions().remove(&document) else { return };
         self.dispatch(Action::Deleting(document, Deletion::Requested));
 
-        let delete =
-            || self.ask(Request::DeleteTexts { ids: copies.clone(), rows: Vec::new(), keeps_results: false });
-        let mut answer = delete().await;
-
-        // A class is counted again whenever its texts change, which blocks deletions for a moment.
-        if matches!(&answer, Some(Err(error)) if error.code == ErrorCode::Conflict) {
-            TimeoutFuture::new(1000).await;
-            answer = delete().await;
-        }
-
-        match answer {
+        let is_single = copies.len() == 1;
+        match self.ask(deleting(copies)).await {
             Some(Ok(_)) => return,
             // Another member was faster.
-            Some(Err(error)) if error.code == ErrorCode::NotFound && copies.len() == 1 => return,
+            Some(Err(error)) if error.code == ErrorCode::NotFound && is_single => return,
             Some(Err(error)) => self.complain(&error),
             None => {}
         }

@@ -27,7 +27,7 @@ use node::api::{ErrorCode, RequestError};
 use rows::labels::Label;
 use std::cell::RefCell;
 use std::pin::pin;
-use web_sys::MessageChannel;
+use web_sys::{MessageChannel, Url};
 use words::Mode;
 use yew::platform::spawn_local;
 
@@ -269,6 +269,7 @@ impl GroupImport {
                     self.step(Step::Abandon, Attachment::None).await?;
                     rest.found.push(Found::Refused(why));
                 }
+                (FromFiles::BatchEnd { url }, _) => Url::revoke_object_url(&url).map_err(|_| stopped())?,
                 (FromFiles::Done, _) => return Ok(rest),
                 _ => return Err(stopped()),
             }

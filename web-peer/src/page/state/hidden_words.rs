@@ -148,7 +148,7 @@ pub fn language_of(list: &str) -> &str {
 fn use_guess(model: &Model, lists: BTreeSet<String>) -> Option<(BTreeSet<String>, String)> {
     let mode = use_mode();
     let names: Vec<&str> = lists.iter().map(String::as_str).collect();
-    let query = parameters(&[("stop_words", &names.join(",")), ("mode", mode.as_str()), ("tables", "true")]);
+    let query = parameters(&[("stop_words", &names.join(",")), ("mode", mode.as_str())]);
     let path = if lists.len() > 1 { format!("content-words?{query}") } else { String::new() };
     // The answer takes a scan of all texts, so a class that uploads must not ask for it after each one.
     let fetched = use_fetched(path.clone(), model.number_of_texts().max(1).ilog2());

@@ -1,11 +1,13 @@
-//! Recognises the languages of a room by the stop words among the most frequent words of its counts.
+//! Recognises the languages of a room by the stop words among the most frequent words of its counts or tables.
 
+use super::fields::written;
 use super::hidden_words::Hidden;
 use super::model::Model;
 use super::top_words::{WordList, listing};
 use crate::page::browser::address;
 use crate::page::browser::http::{parameters, use_latest};
 use api::StopWordLists;
+use api::client::Request;
 use node::state_machine::{JobKind, JobState};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -28,6 +30,18 @@ pub struct Recognition {
     pub is_pending: bool,
 }
 
+/// The request for the words of the tables that no job has counted. Questions about rows start none.
+fn sample_of_tables(model: &Model) -> Option<Request> {
+    let is_counted = |id| model.jobs.values().any(|job| job.documents.contains(id));
+    let tables = model.documents.values().filter(|text| text.is_table() && !is_counted(&text.id));
+    let ids: BTreeSet<_> = tables.map(|table| table.id).collect();
+
+    // A table that this tab has just imported is about to be counted.
+    let is_due =
+        !ids.is_empty() && !ids.iter().any(|id| model.arrived.contains(id)) && model.importing.is_none();
+    is_due.then(|| Request::get("words").parameter("documents", Some(&written(&ids))))
+}
+
 #[hook]
 pub fn use_recognised(model: &Model) -> Recognition {
     // The generated words of a slow count are in no language.
@@ -44,9 +58,8 @@ pub fn use_recognised(model: &Model) -> Recognition {
         summary.totals.unique > summary.readable_top().len() as u64
             && !(address::hides_texts() && model.jobs[id].shows_passages())
     });
-    let sample =
-        largest.map(|(id, _)| listing(*id, &Hidden::default()).page(Some(SAMPLED), None).into_path());
-    let sample = sample.unwrap_or_default();
+    let sample = sample_of_tables(model).or_else(|| Some(listing(largest?.0, &Hidden::default())));
+    let sample = sample.map(|list| list.page(Some(SAMPLED), None).into_path()).unwrap_or_default();
     let largest = use_latest::<WordList>(sample.clone());
 
     let more =
@@ -60,7 +73,7 @@ pub fn use_recognised(model: &Model) -> Recognition {
     let answer = use_latest::<StopWordLists>(path.clone());
     let is_awaited =
         |wanted: &String, answered: Option<&String>| !wanted.is_empty() && answered != Some(wanted);
-    let is_pending = counts.is_empty()
+    let is_pending = counts.is_empty() && sample.is_empty()
         || is_awaited(&sample, largest.as_ref().map(|(path, _)| path))
         || is_awaited(&path, answer.as_ref().map(|(path, _)| path));
     let lists = answer.iter().flat_map(|(_, answer)| &**answer).flat_map(|lists| &lists.languages);

@@ -18,6 +18,7 @@ pub mod languages;
 pub mod lists;
 pub mod loading;
 pub mod member_names;
+pub mod mentioning;
 pub mod model;
 pub mod own_answers;
 pub mod plays;

@@ -46,7 +46,7 @@ fn is_worthwhile(model: &Model) -> bool {
 }
 
 fn search_path(mode: Mode, texts: &str) -> String {
-    let mut options = Options::default().with_tables().among(texts);
+    let mut options = Options::default().among(texts);
     options.common.mode = Some(mode);
     options.common.matches = Listed::Always;
     options.ask(&Dispersion { phrase: WORD.to_owned(), by: None }).into_path()

@@ -14,7 +14,9 @@ use web_sys::{UrlSearchParams, window};
 use words::Mode;
 
 const NAMES: [&str; 10] =
-    ["word", "by", "phrases", "variety", "texts", "typical", "beside", "frequent", "trend", "show"];
+    ["word", "by", PHRASES, "variety", "texts", "typical", "beside", "frequent", "trend", "show"];
+const ANY: &str = "any";
+const SEARCH: &str = "search";
 const TABLE: &str = "table";
 const GROUP: &str = "group";
 const SHARE: &str = "share";
@@ -37,8 +39,14 @@ const ANSWER: &str = "answer";
 /// The parameter that has the filter.
 const TEXTS: &str = NAMES[4];
 
-/// Words of a phrase.
-pub const LENGTHS: [u8; 4] = [2, 3, 4, 5];
+/// The parameter that has the filter's search.
+pub const MENTIONING: &str = "mentioning";
+
+/// Links of earlier releases ask for a list of phrases with this parameter, whose value is their length.
+pub const PHRASES: &str = "phrases";
+
+/// The target of a comparison between the texts that have a hit of the filter's search and those that have none.
+pub const ALL_TEXTS: &str = "*";
 
 /// `texts`: ids separated by commas, conditions (`author=Jane Austen`), or empty for all.
 #[derive(Clone, Debug, PartialEq)]
@@ -46,6 +54,8 @@ pub enum Question {
     /// `by`: the field to group by.
     Word {
         phrase: String,
+        /// Whether `phrase` has several searches, separated by commas. A clicked word, such as 1,000, is one search.
+        is_list: bool,
         by: String,
         texts: String,
     },
@@ -69,10 +79,6 @@ pub enum Question {
         by: String,
         texts: String,
     },
-    Phrases {
-        length: u8,
-        texts: String,
-    },
     Variety {
         window: u32,
         texts: String,
@@ -83,12 +89,14 @@ pub enum Question {
         values: Vec<String>,
         texts: String,
     },
-    /// The word list.
+    /// The word list, or one for each value of the field `by`, or [`BY_TEXT`].
     WordList {
+        by: String,
         texts: String,
     },
-    /// The texts in a grid.
+    /// The texts in a grid: those with a hit, unless `search` is empty.
     Rows {
+        search: String,
         texts: String,
     },
     /// The saved answers. The filter only passes through.
@@ -138,6 +146,11 @@ pub fn filter_of_address() -> String {
     settings_of_address([TEXTS]).and_then(|[texts]| texts).unwrap_or_default()
 }
 
+/// The filter's search in the URL.
+pub fn mentioning_of_address() -> String {
+    settings_of_address([MENTIONING]).and_then(|[search]| search).unwrap_or_default()
+}
+
 /// The setting that keeps the filter in the URL of a question without texts of its own.
 pub fn filter_in_address(question: Option<&Question>, filter: &str) -> String {
     parameters(&[(TEXTS, if question.is_some_and(|it| it.texts().is_none()) { filter } else { "" })])
@@ -183,6 +196,10 @@ impl Question {
         Question::Read { text: text.to_string(), at, phrase: phrase.to_owned() }
     }
 
+    pub fn word_list(texts: &str) -> Question {
+        Question::WordList { by: String::new(), texts: texts.to_owned() }
+    }
+
     /// Lets the page choose the axis.
     pub fn trend(words: &str, texts: &str) -> Question {
         Question::Trend {
@@ -217,11 +234,10 @@ impl Question {
             return Some(Question::Table { index, values: values.collect(), texts });
         }
         match show.as_deref() {
-            Some(ROWS) => return Some(Question::Rows { texts }),
+            Some(ROWS) => return Some(Question::Rows { search: get(SEARCH).unwrap_or_default(), texts }),
             Some(SAVED) => return Some(Question::Saved { texts }),
             _ => {}
         }
-        let length = phrases.and_then(|length| length.parse().ok()).filter(|length| LENGTHS.contains(length));
         let window = variety.and_then(|window| window.parse().ok()).filter(|window| WINDOWS.contains(window));
         if trend.is_some() || show.as_deref() == Some(TREND) {
             return Some(Question::Trend {
@@ -233,21 +249,22 @@ impl Question {
             });
         }
         let word = word.or_else(|| (show.as_deref() == Some(CONTEXT)).then(String::new));
-        match (word, length, window) {
-            (Some(phrase), ..) => Some(Question::Word { phrase, by: by.unwrap_or_default(), texts }),
-            (_, Some(length), _) => Some(Question::Phrases { length, texts }),
-            (.., Some(window)) => Some(Question::Variety { window, texts }),
-            _ if frequent.is_some() => Some(Question::WordList { texts }),
+        let by = by.unwrap_or_default();
+        match (word, window) {
+            (Some(phrase), _) => Some(Question::Word { phrase, is_list: get(ANY).is_some(), by, texts }),
+            (_, Some(window)) => Some(Question::Variety { window, texts }),
+            _ if frequent.or(phrases).is_some() => Some(Question::WordList { by, texts }),
             _ => Some(Question::Comparison { a: typical?, b: beside.unwrap_or_default() }),
         }
     }
 
     /// `settings` are further parameters.
     pub fn query(&self, mode: Mode, settings: &[String]) -> String {
-        let [word, by, phrases, variety, texts, typical, beside, frequent, trend, show] = NAMES;
+        let [word, by, _, variety, texts, typical, beside, frequent, trend, show] = NAMES;
         let question = match self {
-            Question::Word { phrase, by: field, texts: of } => parameters(&[
+            Question::Word { phrase, is_list, by: field, texts: of } => parameters(&[
                 if phrase.is_empty() { (show, CONTEXT) } else { (word, phrase) },
+                (ANY, if *is_list { "true" } else { "" }),
                 (by, field),
                 (texts, of),
             ]),
@@ -262,17 +279,18 @@ impl Question {
                 parameters(&[(READING[0], text), (READING[1], &at.to_string()), (READING[2], phrase)])
             }
             Question::Keywords { by, texts: of } => parameters(&[(KEYWORDS, by), (texts, of)]),
-            Question::Phrases { length, texts: of } => {
-                parameters(&[(phrases, &length.to_string()), (texts, of)])
-            }
             Question::Variety { window, texts: of } => {
                 parameters(&[(variety, &window.to_string()), (texts, of)])
             }
             Question::Table { index, values, texts: of } => {
                 tables()[*index].query(&[(TABLE, tables()[*index].route), (texts, of)], values)
             }
-            Question::WordList { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
-            Question::Rows { texts: of } => parameters(&[(show, ROWS), (texts, of)]),
+            Question::WordList { by: field, texts: of } => {
+                parameters(&[(frequent, "words"), (by, field), (texts, of)])
+            }
+            Question::Rows { search, texts: of } => {
+                parameters(&[(show, ROWS), (SEARCH, search), (texts, of)])
+            }
             Question::Saved { texts: of } => parameters(&[(show, SAVED), (texts, of)]),
             Question::Shared { id } => parameters(&[(ANSWER, id)]),
             Question::Comparison { a, b } => parameters(&[(typical, a), (beside, b)]),
@@ -285,7 +303,11 @@ impl Question {
     /// Makes a reload, or a link copied from the address bar, show the same. Each question is a step in the browser's history,
     /// so that *Back* shows the previous answer instead of leaving the page, and with it the cluster.
     pub fn put_into_address(question: Option<&Question>, mode: Mode, settings: &[String]) {
-        let is_there = Question::of_address().as_ref() == question;
+        // The filter's search makes a step, as its other conditions do.
+        let mentioning = parameters(&[(MENTIONING, &mentioning_of_address())]);
+        let wanted = settings.iter().find(|setting| setting.starts_with(MENTIONING));
+        let has_same_search = question.is_none() || wanted.map_or("", String::as_str) == mentioning;
+        let is_there = Question::of_address().as_ref() == question && has_same_search;
         if question.is_some() || !is_there {
             show_in_address(question.map(|question| question.query(mode, settings)), !is_there);
         }
@@ -302,13 +324,12 @@ impl Question {
         match self {
             Question::Word { texts, .. }
             | Question::Trend { texts, .. }
-            | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
             | Question::Keywords { texts, .. }
-            | Question::Rows { texts }
+            | Question::Rows { texts, .. }
             | Question::Saved { texts }
-            | Question::WordList { texts } => Some(texts),
+            | Question::WordList { texts, .. } => Some(texts),
             Question::Comparison { .. } | Question::Read { .. } | Question::Shared { .. } => None,
         }
     }
@@ -329,6 +350,7 @@ impl Question {
 
         let mut question = self.clone();
         match &mut question {
+            Question::Word { phrase, is_list: true, .. } => *phrase = rows(phrase),
             Question::Word { phrase, .. } | Question::Read { phrase, .. } => wider.clone_into(phrase),
             Question::Trend { words, .. } => *words = rows(words),
             Question::Table { values, .. } => values[0] = rows(&values[0]),
@@ -343,13 +365,12 @@ impl Question {
         match &mut question {
             Question::Word { texts, .. }
             | Question::Trend { texts, .. }
-            | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
             | Question::Keywords { texts, .. }
-            | Question::Rows { texts }
+            | Question::Rows { texts, .. }
             | Question::Saved { texts }
-            | Question::WordList { texts } => others.clone_into(texts),
+            | Question::WordList { texts, .. } => others.clone_into(texts),
             Question::Comparison { .. } | Question::Read { .. } | Question::Shared { .. } => {}
         }
         (question != *self).then_some(question)

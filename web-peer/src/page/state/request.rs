@@ -3,6 +3,7 @@
 use super::analysis::use_analysis;
 use super::basis::{use_reported_answer, use_reported_request};
 use super::hidden_words::use_hidden;
+use super::mentioning::use_mentioning;
 use super::warnings::use_warnings_of;
 use super::word_rules::use_mode;
 use crate::page::browser::address;
@@ -26,12 +27,7 @@ use yew::prelude::*;
 pub struct Options {
     pub common: Common,
     pub analysis: Analysis,
-    has_tables: bool,
 }
-
-/// Whether the room has rows in groups. Answers then let tables stand for many rows.
-#[derive(Clone, PartialEq)]
-pub struct HasTables(pub bool);
 
 /// The user's settings, for these texts as wholes.
 #[hook]
@@ -44,6 +40,7 @@ pub fn use_options(texts: &str) -> Options {
 pub fn use_options_by_part(texts: &str, is_divided: bool) -> Options {
     let mut common = use_hidden().options();
     common.mode = Some(*use_mode());
+    common.mentioning = given(&use_mentioning().0);
     // A view asks several questions about one search, and one of them is enough to list its matches.
     common.matches = Listed::Never;
 
@@ -58,8 +55,7 @@ pub fn use_options_by_part(texts: &str, is_divided: bool) -> Options {
         analysis.parts = Some(CHAPTERS.to_owned());
     }
 
-    let has_tables = use_context::<HasTables>().is_some_and(|it| it.0);
-    Options { common, analysis, has_tables }.among(texts)
+    Options { common, analysis }.among(texts)
 }
 
 /// Forms and addresses have an empty string for what was not chosen.
@@ -74,9 +70,17 @@ impl Options {
         self
     }
 
-    /// Lets tables stand for many rows.
-    pub fn with_tables(self) -> Options {
-        Options { has_tables: true, ..self }
+    /// For texts that were chosen after the filter's search was applied, or in spite of it.
+    pub fn without_mentioning(mut self) -> Options {
+        self.common.mentioning = None;
+        self
+    }
+
+    /// Shows the words that the user has hidden.
+    pub fn with_all_words(mut self) -> Options {
+        self.common.stop_words.clear();
+        self.common.without.clear();
+        self
     }
 
     /// Has the answer say what its searches matched, however large the texts are.
@@ -94,7 +98,7 @@ impl Options {
     /// The request for a question, without its own parameters.
     pub fn request(&self, route: &str, signature: Signature) -> Request {
         let request = Request::asking(route, signature, &self.common, &self.analysis);
-        request.parameter("tables", self.has_tables.then_some("true")).parameter("labels", Some("true"))
+        request.parameter("labels", Some("true"))
     }
 
     /// See [`Request::sides`].

@@ -49,7 +49,7 @@ impl Controller {
     /// Like [`Controller::restore`].
     pub async fn restore_row(&self, row: DocumentId) {
         match self.run_task(&RowTask::Restore { row, is_manager: address::is_for_manager() }).await {
-            Ok(_) => self.open(Some(Question::WordList { texts: String::new() })),
+            Ok(_) => self.open(Some(Question::word_list(""))),
             Err(why) => self.report(format!("The row was not restored: {why}")),
         }
     }

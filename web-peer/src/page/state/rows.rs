@@ -68,6 +68,14 @@ impl Selected {
         selected
     }
 
+    /// The ids by which a count names these texts. `None` if they include only a part of a table.
+    pub fn as_counted(&self, model: &Model) -> Option<BTreeSet<DocumentId>> {
+        let are_whole =
+            self.tables.iter().all(|it| model.rows_of(it.id).is_some_and(|all| all.rows == it.rows));
+        are_whole
+            .then(|| self.tables.iter().map(|table| table.id).chain(self.singles.iter().copied()).collect())
+    }
+
     pub fn rows(&self) -> usize {
         self.tables.iter().map(|table| table.rows).sum()
     }
@@ -82,8 +90,8 @@ impl Selected {
 }
 
 /// The request for a summary. `field` is a name, `*` for all, or empty for none.
-pub fn summary_path(which: &str, field: &str) -> String {
-    format!("tables?{}", parameters(&[("documents", which), ("field", field)]))
+pub fn summary_path(which: &str, mentioning: &str, field: &str) -> String {
+    format!("tables?{}", parameters(&[("documents", which), ("mentioning", mentioning), ("field", field)]))
 }
 
 /// Keeps [`Model::summary`] up to date.
@@ -91,7 +99,7 @@ pub fn summary_path(which: &str, field: &str) -> String {
 pub fn use_summary_of_room(model: &Model) {
     let controller = use_controller();
     let failures = use_state(|| 0_u32);
-    let path = if model.has_tables() { summary_path("", "*") } else { String::new() };
+    let path = if model.has_tables() { summary_path("", "", "*") } else { String::new() };
     let fetched = use_fetched(path, model.stored_changed.wrapping_add(*failures));
 
     use_effect_with(fetched, move |fetched| {

@@ -316,13 +316,13 @@ pub fn group(group: &Value, texts: usize) -> String {
 }
 
 /// In the filter bar.
-pub fn remaining(chosen: &Chosen<'_>, some: Option<usize>, all: usize) -> String {
+pub fn remaining(chosen: &Chosen<'_>, has_search: bool, some: Option<usize>, all: usize) -> String {
     let all = plural(all as u64, "text", "texts");
     let some = some.map_or_else(|| "…".to_owned(), |some| count(some as u64));
     match chosen {
-        Chosen::All => format!("All {all}"),
+        Chosen::All if !has_search => format!("All {all}"),
         Chosen::Written(texts) => format!("{some} of {all}: {}", shorten(texts, 40)),
-        Chosen::Filter(_) | Chosen::Texts(_) => format!("{some} of {all}"),
+        Chosen::All | Chosen::Filter(_) | Chosen::Texts(_) => format!("{some} of {all}"),
     }
 }
 
@@ -362,15 +362,15 @@ pub fn spread_of_words(texts: u64) -> String {
     )
 }
 
-pub fn phrases(length: u8, texts: usize) -> String {
-    match texts as u64 {
-        0 => format!("Phrases of {length} words"),
-        texts => format!("Phrases of {length} words in {}", plural(texts, "text", "texts")),
-    }
+/// The texts that have a hit of a search.
+pub fn mentioning(search: &str) -> String {
+    format!("texts that mention “{search}”")
 }
 
-pub const PHRASES: &str = "The most frequent phrases (n-grams). Click one to see it in \
-    context.";
+/// What a list has.
+pub fn entries(has_phrases: bool) -> &'static str {
+    if has_phrases { "phrases" } else { "words" }
+}
 
 /// Concordances and phrases would reveal the text.
 pub const NO_LINES: &str = "View-only links show no passages or phrases.";

@@ -8,7 +8,7 @@ use crate::page::browser::saving::blob_of;
 use base::ids::{DocumentId, JobId};
 use bridge::{Attachment, UploadOptions, UploadProgress};
 use gloo_timers::future::TimeoutFuture;
-use node::state_machine::{Document, Job, JobKind, Retention};
+use node::state_machine::{Document, Job, Retention};
 use std::rc::Rc;
 use words::Mode;
 use words::sample::{Sample, SampleOptions};
@@ -56,7 +56,7 @@ pub async fn store_text(
 
 pub async fn submit(controller: &Controller, text: DocumentId) -> Result<JobId, String> {
     let id = Job::slow_id(((js_sys::Math::random() * f64::from(u32::MAX)) as u32).to_le_bytes());
-    controller.change(counting(Some(id), vec![text], Mode::default(), JobKind::Words)).await?;
+    controller.change(counting(Some(id), vec![text], Mode::default())).await?;
     Ok(id)
 }
 

@@ -11,24 +11,15 @@ use serde::Deserialize;
 use words::SummaryWord;
 use yew::prelude::*;
 
-/// The number of words shown initially.
-pub const SHOWN: u64 = 20;
-
 #[derive(Deserialize)]
 pub struct WordList {
     pub words: Vec<Word>,
-    cursor: Option<String>,
 }
 
 #[derive(Deserialize)]
 pub struct Word {
     pub word: String,
     pub count: u64,
-}
-
-pub struct Top {
-    pub bars: Vec<WordCount>,
-    pub has_more: bool,
 }
 
 /// `None` while loading. The first words come from the job's summary, and a list stays visible while more are loaded.
@@ -39,7 +30,7 @@ pub fn use_top(
     prefix: &str,
     hidden: &Hidden,
     limit: u64,
-) -> Option<Result<Top, String>> {
+) -> Option<Result<Vec<WordCount>, String>> {
     let is_plain = prefix.is_empty() && hidden.is_empty();
     let top = result.summary.readable_top();
     let is_known = is_plain && top.len() as u64 >= limit.min(result.summary.totals.unique);
@@ -53,16 +44,13 @@ pub fn use_top(
 
     if is_plain && latest.is_none() && !top.is_empty() || is_known {
         let top = top.iter().take(limit as usize);
-        let bars =
-            top.map(|word| WordCount { label: text_of(word), value: word.count }).collect::<Vec<WordCount>>();
-        let has_more = result.summary.totals.unique > bars.len() as u64;
-        return Some(Ok(Top { bars, has_more }));
+        return Some(Ok(top.map(|word| WordCount { label: text_of(word), value: word.count }).collect()));
     }
 
     Some(match &*latest?.answer() {
-        Ok(WordList { words, cursor }) => {
+        Ok(WordList { words }) => {
             let bars = words.iter().map(|word| WordCount { label: word.word.clone(), value: word.count });
-            Ok(Top { bars: bars.collect(), has_more: cursor.is_some() })
+            Ok(bars.collect())
         }
         Err(reason) => Err(reason.clone()),
     })

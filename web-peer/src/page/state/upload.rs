@@ -1,7 +1,7 @@
 //! Counts the user's files: extracts their texts, uploads them, and submits one job for all.
 
 use super::adding::Files;
-use super::controller::Controller;
+use super::controller::{Controller, deleting};
 use super::doubts::{KEEP_BOTH, UNANSWERED};
 use super::group_import::Ended;
 use super::model::{Action, Arrival, EncodingQuestion, PendingTable, Problem, Upload};
@@ -443,7 +443,7 @@ impl Controller {
                         let predecessor = files[file].predecessor(&name, namesakes);
                         misread.extend(report.replaced.extract_if(.., |old| Some(*old) == predecessor));
                     }
-                    versions.append(OtherVersions { replaced: report.replaced, kept: report.kept });
+                    versions.append(OtherVersions::of_texts(report.replaced, report.kept));
                     if let Some((encoding, words)) = guess {
                         let question = doubtful.entry(Some(encoding)).or_default();
                         question.texts.entry(file).or_default().stored.push((name, namesakes, document));
@@ -495,7 +495,7 @@ impl Controller {
     async fn count_arrival(&self, mut arrival: Arrival, misread: &[DocumentId], mode: Mode) -> Arrival {
         for &document in misread {
             // If this fails, the text stays as an earlier version.
-            let _ = self.ask(Request::DeleteDocument { document }).await;
+            let _ = self.ask(deleting(vec![document])).await;
         }
 
         // Two equal files can stand for one text.

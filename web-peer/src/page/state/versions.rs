@@ -24,7 +24,7 @@ impl Controller {
     pub fn restore(&self, versions: Vec<DocumentId>) {
         self.spawn(async move |controller| {
             controller.edit(Edit::MakeCurrent, &versions).await;
-            controller.open(Some(Question::WordList { texts: String::new() }));
+            controller.open(Some(Question::word_list("")));
         });
     }
 
@@ -32,7 +32,7 @@ impl Controller {
     pub fn separate(&self, versions: Vec<DocumentId>) {
         self.spawn(async move |controller| {
             controller.edit(Edit::Separate, &versions).await;
-            controller.open(Some(Question::WordList { texts: String::new() }));
+            controller.open(Some(Question::word_list("")));
         });
     }
 }

@@ -1,18 +1,18 @@
-//! The controls for word forms, regular expressions and parts.
+//! The controls for word forms, regular expressions, parts and the length of phrases.
 
-use super::markup::{menu, value_of};
+use super::markup::{bare_menu, menu, value_of};
 use super::popover::Popover;
 use super::word_list_file;
 use crate::page::browser::address;
 use crate::page::browser::format::capitalised;
 use crate::page::state::analysis::use_analysis;
-use crate::page::state::controller::use_controller;
+use crate::page::state::controller::{deleting, use_controller};
 use crate::page::state::languages::Languages;
 use crate::page::state::model::{ModelProps, may_change};
 use crate::page::state::word_lists;
-use node::api::Request;
 use questions::parts::CHAPTERS;
 use questions::{Analysis, forms};
+use words::NgramLength;
 use yew::prelude::*;
 
 fn change<T>(analysis: &UseStateHandle<Analysis>, apply: fn(&mut Analysis, T)) -> Callback<T>
@@ -52,7 +52,7 @@ pub fn Controls(ModelProps { model }: &ModelProps) -> Html {
                 let ungroup = (chosen == Some(document.to_string())).then(|| group_by.clone());
                 let onclick = move |_| {
                     ungroup.iter().for_each(|group_by| group_by.emit(None));
-                    controller.send(Request::DeleteDocument { document });
+                    controller.send(deleting(vec![document]));
                 };
                 Some(html! { <button class="link" {onclick}>{ format!("Delete the list {name}") }</button> })
             },
@@ -92,6 +92,33 @@ const SYNTAX: [[&str; 2]; 4] = [
     ["war, peace", "a line for each"],
     ["war = battle|army", "a line with a name"],
 ];
+
+#[derive(PartialEq, Properties)]
+pub struct LengthProps {
+    /// Called after a choice.
+    #[prop_or_default]
+    pub on_change: Callback<()>,
+}
+
+/// Chooses between words and phrases. A view-only link sees no phrases.
+#[component]
+pub fn Length(LengthProps { on_change }: &LengthProps) -> Html {
+    let analysis = use_analysis();
+    if address::hides_texts() {
+        return Html::default();
+    }
+
+    let name =
+        |length: u8| if length == 1 { "Single words".to_owned() } else { format!("{length}-word phrases") };
+    let options = (1..=NgramLength::MAX).map(|length| [length.to_string(), name(length)]).collect();
+    let set = change(&analysis, |it, length: String| it.length = length.parse().ok().filter(|it| *it > 1));
+    let on_change = on_change.clone();
+    let choose = move |length| {
+        set.emit(length);
+        on_change.emit(());
+    };
+    bare_menu("length", "Length of phrases", options, &analysis.length().to_string(), choose.into())
+}
 
 /// Chooses how a text is divided.
 #[component]

@@ -72,14 +72,32 @@ pub fn menu(
     chosen: &str,
     on_choose: Callback<String>,
 ) -> Html {
+    html! { <label class="pair">{ label }{ select(id, None, options, chosen, on_choose) }</label> }
+}
+
+/// A menu whose entries explain themselves, so that only screen readers need its `label`.
+pub fn bare_menu(
+    id: &'static str,
+    label: &'static str,
+    options: Vec<[String; 2]>,
+    chosen: &str,
+    on_choose: Callback<String>,
+) -> Html {
+    html! { <span class="pair">{ select(id, Some(label), options, chosen, on_choose) }</span> }
+}
+
+fn select(
+    id: &'static str,
+    label: Option<&'static str>,
+    options: Vec<[String; 2]>,
+    chosen: &str,
+    on_choose: Callback<String>,
+) -> Html {
     html! {
-        <label class="pair">
-            { label }
-            // Browsers ignore `selected` once the user has made a choice.
-            <select key={options.len()} {id} ~value={chosen.to_owned()} autocomplete="off" onchange={on_choose.reform(|event: Event| value_of(&event))}>
-                { for options.into_iter().map(|[value, name]| html! { <option key={&*value} selected={value == chosen} value={value.clone()}>{ name }</option> }) }
-            </select>
-        </label>
+        // Browsers ignore `selected` once the user has made a choice.
+        <select key={options.len()} {id} aria-label={label} ~value={chosen.to_owned()} autocomplete="off" onchange={on_choose.reform(|event: Event| value_of(&event))}>
+            { for options.into_iter().map(|[value, name]| html! { <option key={&*value} selected={value == chosen} value={value.clone()}>{ name }</option> }) }
+        </select>
     }
 }
 

@@ -57,6 +57,8 @@ pub enum Action {
     FilesDone(usize),
     Importing(Option<TableProgress>),
     Summarised(Rc<TableSummary>),
+    /// No text has been added or deleted for a moment.
+    Settled,
     Open(Option<Question>),
     Select(Option<JobId>),
     Pasting(bool),
@@ -123,6 +125,7 @@ impl Reducible for Model {
             }
             Action::Importing(table) => model.importing = table,
             Action::Summarised(summary) => model.set_summary(summary),
+            Action::Settled => model.is_changing = false,
             Action::Open(question) => {
                 model.repeats += u32::from(question == model.asked || question.is_none());
                 model.asked = question;

@@ -16,6 +16,11 @@ use words::Mode;
 /// Further down, the piece of a link hardly shows in a word cloud.
 const LEADING_WORDS: usize = 20;
 
+/// Whether the pieces of links are among the first words of a list.
+pub fn begins_with_split_links<'a>(words: impl Iterator<Item = &'a [u8]>) -> bool {
+    words.take(LEADING_WORDS).any(|word| word == b"http" || word == b"https")
+}
+
 impl Model {
     /// Whether all texts take the place of the count that came with someone's text.
     fn prefers_all(&self) -> bool {
@@ -33,10 +38,20 @@ impl Model {
         self.me.is_some() || self.kept_as.is_some()
     }
 
-    /// The question on show: the user's, or else the words of the whole class or project.
+    /// Whether the room keeps texts, but has no count to show. A temporary text comes with its own, and may be huge.
+    pub fn lacks_count(&self) -> bool {
+        let has_kept_texts = self.documents.values().any(|text| text.expires_at.is_none());
+        // The word list of rows needs no job.
+        let may_list = self.may_count() || self.has_tables();
+        self.is_loaded && has_kept_texts && may_list && self.shown_job().is_none()
+    }
+
+    /// The question on show: the user's, or else the words of all texts, if those follow a class or a project, or have no count.
     pub fn shown_question(&self) -> Option<Question> {
-        let all = || Question::WordList { texts: String::new() };
-        self.asked.clone().or_else(|| (self.may_count() && self.prefers_all()).then(all))
+        // Texts that a page adds bring their own count, and one that follows each of many texts would be wasted.
+        let is_adding = self.is_changing || self.files_added > 0 || self.importing.is_some();
+        let shows_all = || self.may_count() && self.prefers_all() || !is_adding && self.lacks_count();
+        self.asked.clone().or_else(|| shows_all().then(|| Question::word_list("")))
     }
 
     /// The count that is shown in the absence of a question.
@@ -81,8 +96,7 @@ impl Model {
     pub fn has_split_links(&self) -> bool {
         self.jobs.values().any(|job| {
             let JobState::Done(result) = &job.state else { return false };
-            let mut leading = result.summary.top.iter().take(LEADING_WORDS);
-            leading.any(|word| word.prefix == b"http" || word.prefix == b"https")
+            begins_with_split_links(result.summary.top.iter().map(|word| &word.prefix[..]))
         })
     }
 
@@ -99,6 +113,7 @@ impl Model {
             |job: &Job, id| self.documents.get(&id).is_none_or(|text| !text.is_table() || job.has_read(text));
         let is_same = |job: &&Rc<Job>| {
             self.has_rules(job, rules)
+                && job.is_whole()
                 && job.documents.len() == documents.len()
                 && job.documents.iter().all(|id| documents.contains(id) && is_current(job, *id))
         };
@@ -116,7 +131,10 @@ impl Model {
     }
 
     pub fn title_of(&self, job: &Job) -> String {
-        let texts = self.name_of_plays(job).unwrap_or_else(|| self.name_of_texts(job));
+        let mut texts = self.name_of_plays(job).unwrap_or_else(|| self.name_of_texts(job));
+        if !job.is_whole() {
+            texts += " (selected rows)";
+        }
         job.kind.sequence().map_or_else(|| texts.clone(), |words| format!("{texts}, {words}-word phrases"))
     }
 
@@ -147,6 +165,8 @@ impl Model {
     pub fn is_of_all_texts(&self, job: &Job) -> bool {
         let texts = self.texts();
         let counted = job.documents.iter().copied().collect::<BTreeSet<_>>();
-        texts.len() == job.documents.len() && texts.iter().all(|text| counted.contains(&text.id))
+        job.is_whole()
+            && texts.len() == job.documents.len()
+            && texts.iter().all(|text| counted.contains(&text.id))
     }
 }

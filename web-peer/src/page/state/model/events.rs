@@ -98,6 +98,9 @@ impl Model {
             self.note_change();
         }
 
+        self.is_changing |=
+            self.is_loaded && matches!(event, Event::DocumentAdded(_) | Event::DocumentRemoved(_));
+
         let texts = self.forget_hidden(&event);
         self.apply(event);
         if let Some(texts) = texts {

@@ -8,6 +8,7 @@ mod hidden;
 
 pub use actions::Action;
 pub use corpus::{Corpus, ListedTable};
+pub use counts::begins_with_split_links;
 use node::identities::Identities;
 
 use super::fields::AllFields;
@@ -73,6 +74,8 @@ pub struct Model {
     pub stored_changed: u32,
     /// Increases with that, and with the summary.
     pub texts_changed: u32,
+    /// Set from the addition or deletion of a text until the room has been quiet for a moment.
+    pub is_changing: bool,
     /// Increases whenever a known table changes, which may have erased some of its rows.
     pub tables_changed: u32,
     pub jobs: BTreeMap<JobId, Rc<Job>>,

@@ -1,15 +1,16 @@
 //! Says how an answer was made, for its files and its citation: what a reader needs to repeat it.
 
 use super::narrowing::narrowed;
-use super::phrases::SelectedTexts;
 use super::{TABLES, class, is_analysed, trend};
 use crate::page::browser::format::{count, plural, shorten};
 use crate::page::browser::http::{parameters, use_revised};
 use crate::page::state::analysis::{grouping, use_analysis};
 use crate::page::state::basis::{Basis, Ids};
+use crate::page::state::fields::written;
 use crate::page::state::hidden_words::use_hidden;
+use crate::page::state::mentioning::{use_mentioning, with_search};
 use crate::page::state::model::Model;
-use crate::page::state::question::{BY_PART, BY_TEXT, Question};
+use crate::page::state::question::{ALL_TEXTS, BY_PART, BY_TEXT, Question};
 use crate::page::state::request::use_options;
 use crate::page::state::rows::{Selected, summary_path};
 use crate::page::state::selection::Chosen;
@@ -18,12 +19,12 @@ use crate::page::state::word_lists;
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::export::About;
 use api::TableSummary;
-use api::client::Request;
 use base::ids::DocumentId;
 use bridge::files::OwnedSheet;
+use questions::Subject as _;
 use questions::selection::has_condition;
 use questions::word_list::WordList;
-use questions::{Analysis, Subject as _};
+use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use tables::{Cell, Sheet};
@@ -33,38 +34,67 @@ use yew::prelude::*;
 /// A citation names this many texts. The export has the list of all.
 const CITED_MAX: usize = 60;
 
-/// The texts that a selection has, as of a `revision`. `None` while the relay is being asked.
+#[derive(PartialEq, Deserialize)]
+struct ListedTexts {
+    documents: Vec<ListedText>,
+}
+
+#[derive(PartialEq, Deserialize)]
+struct ListedText {
+    id: DocumentId,
+}
+
+impl From<&ListedTexts> for Selected {
+    fn from(listed: &ListedTexts) -> Selected {
+        listed.documents.iter().map(|text| text.id).collect::<BTreeSet<_>>().into()
+    }
+}
+
+/// The texts of a selection that have a hit of `mentioning`, unless that is empty, as of a `revision`. `None` while the relay is being asked.
 #[hook]
-pub fn use_selected<R: Clone + PartialEq + 'static>(model: &Model, which: &str, revision: R) -> Option<Ids> {
+pub fn use_selected<R: Clone + PartialEq + 'static>(
+    model: &Model,
+    which: &str,
+    mentioning: &str,
+    revision: R,
+) -> Option<Ids> {
     let asked = use_mut_ref(|| 0);
     let has_tables = model.has_tables();
+    let has_search = !mentioning.is_empty();
     // With tables, all texts and those of a count are known from the summary, which follows the room.
     let job = which.parse().ok().and_then(|id| model.jobs.get(&id));
     let summary = model.summary.clone().filter(|_| has_tables && (which.is_empty() || job.is_some()));
-    let known =
-        use_memo((which.to_owned(), revision, model.is_loaded, has_tables, summary), |(.., summary)| {
+    let known = use_memo(
+        (which.to_owned(), revision, model.is_loaded, has_tables, has_search, summary),
+        |(.., summary)| {
             *asked.borrow_mut() += 1;
             let selected = match job {
+                _ if has_search => return None,
                 Some(job) => Selected::of_ids(model, &job.documents),
                 None if has_tables => Selected::from(summary.as_deref()?),
                 None => singles_of(model, which)?.into(),
             };
             Some(Rc::new(selected))
-        });
+        },
+    );
 
-    let is_asked = known.is_none() && !which.is_empty();
+    let is_asked = known.is_none() && (has_search || !which.is_empty());
+    let is_summarised = has_tables || has_search;
     let revision = *asked.borrow();
-    let path = (is_asked && !has_tables)
+    let path = (is_asked && !is_summarised)
         .then(|| format!("documents?copies=false&{}", parameters(&[("documents", which)])));
-    let listed = use_revised::<SelectedTexts>(path.unwrap_or_default(), revision);
-    let path = (is_asked && has_tables).then(|| summary_path(which, ""));
+    let listed = use_revised::<ListedTexts>(path.unwrap_or_default(), revision);
+    let path = (is_asked && is_summarised).then(|| {
+        let counted = job.map(|job| written(&job.documents.iter().copied().collect()));
+        summary_path(counted.as_deref().unwrap_or(which), mentioning, "")
+    });
     let summarised = use_revised::<TableSummary>(path.unwrap_or_default(), revision);
 
     // The relay refuses a selection that has no texts.
     let fetched = use_memo((listed, summarised), |(listed, summarised)| {
         let selected = match summarised.as_deref() {
             Some(summary) => summary.as_ref().map(Selected::from),
-            None => listed.as_deref()?.as_ref().map(|listed| listed.ids().into()),
+            None => listed.as_deref()?.as_ref().map(Selected::from),
         };
         Some(Rc::new(selected.unwrap_or_default()))
     });
@@ -81,7 +111,7 @@ fn singles_of(model: &Model, which: &str) -> Option<BTreeSet<DocumentId>> {
 }
 
 pub struct Selection {
-    /// `None` for all texts.
+    /// `None` for all texts. It does not name the search.
     pub name: Option<String>,
     pub ids: Option<Ids>,
 }
@@ -94,14 +124,14 @@ impl Selection {
 
 /// Like an answer, it ignores texts that are added later.
 #[hook]
-pub fn use_selection(model: &Model, which: &str) -> Selection {
+pub fn use_selection(model: &Model, which: &str, mentioning: &str) -> Selection {
     // The word list of a class does follow them.
     let revision = class::use_revision(model);
     let revision = matches!(model.shown_question(), Some(Question::WordList { .. })).then_some(revision);
     let settings = (use_mode(), use_analysis(), use_hidden(), revision);
-    let asked = (model.asked.clone(), model.repeats, settings);
+    let asked = (model.shown_question(), model.repeats, settings);
 
-    let ids = use_selected(model, which, asked.clone());
+    let ids = use_selected(model, which, mentioning, asked.clone());
     let name =
         use_memo((which.to_owned(), asked, model.is_loaded, model.summary.is_some()), |_| {
             match which.parse().ok().and_then(|id| model.jobs.get(&id)) {
@@ -160,13 +190,17 @@ pub struct Described {
     /// The selection whose changes would change the answer, and its texts.
     pub selection: String,
     pub selected: Option<Ids>,
+    /// The number of those that the answer is about.
+    pub texts: usize,
     /// What a command would ask.
     pub requests: Vec<String>,
     /// Those that the answers on show give for the selection.
     pub fingerprints: Vec<String>,
 }
 
-fn describe(question: &Question) -> String {
+fn describe(question: &Question, length: u8) -> String {
+    let entries = if length > 1 { format!("{length}-word phrases") } else { "words".to_owned() };
+    let keywords = if length > 1 { format!("typical {entries}") } else { "keywords".to_owned() };
     let by = |field: &str| match field {
         "" => String::new(),
         BY_TEXT => " by text".to_owned(),
@@ -176,7 +210,7 @@ fn describe(question: &Question) -> String {
     match question {
         Question::Word { phrase, .. } | Question::Read { phrase, .. } => format!("uses of “{phrase}”"),
         Question::Trend { words, by: axis, .. } if words.is_empty() => {
-            format!("words that change{}", by(axis))
+            format!("{entries} that change{}", by(axis))
         }
         Question::Trend { words, by: axis, group, is_share, .. } => {
             format!(
@@ -187,8 +221,7 @@ fn describe(question: &Question) -> String {
                 by(group)
             )
         }
-        Question::Keywords { by: field, .. } => format!("keywords{}", by(field)),
-        Question::Phrases { length, .. } => format!("phrases of {length} words"),
+        Question::Keywords { by: field, .. } => format!("{keywords}{}", by(field)),
         Question::Variety { window, .. } => format!("vocabulary richness in windows of {window} words"),
         Question::Table { index, values, .. } => {
             let table = &TABLES[*index];
@@ -202,8 +235,8 @@ fn describe(question: &Question) -> String {
             }
             described
         }
-        Question::WordList { .. } => "frequent words".to_owned(),
-        Question::Comparison { .. } => "keywords".to_owned(),
+        Question::WordList { by: field, .. } => format!("frequent {entries}{}", by(field)),
+        Question::Comparison { .. } => keywords,
         Question::Rows { .. } => "rows".to_owned(),
         Question::Saved { .. } | Question::Shared { .. } => "saved answers".to_owned(),
     }
@@ -221,13 +254,10 @@ pub fn use_about(
     let analysis = use_analysis();
     let hidden = use_hidden();
     let stored = model.texts();
-    let mut question = model.asked.clone().unwrap_or_else(|| {
-        let texts = model.shown_job().map(|job| job.id.to_string()).unwrap_or_default();
-        match model.shown_job().and_then(|job| job.kind.sequence()) {
-            Some(length) => Question::Phrases { length, texts },
-            None => Question::WordList { texts },
-        }
-    });
+    let job = model.shown_job().filter(|_| model.asked.is_none());
+    let length = job.map_or(analysis.length, |job| job.kind.sequence());
+    let of_count = || Question::word_list(&job.map(|job| job.id.to_string()).unwrap_or_default());
+    let mut question = model.asked.clone().unwrap_or_else(of_count);
 
     if let Question::Comparison { a, b } = &mut question {
         [*a, *b] = narrowed(model, [a, b], filter).sides;
@@ -238,8 +268,11 @@ pub fn use_about(
         Question::Read { text, .. } => (&**text, None),
         other => (other.texts().unwrap_or_default(), None),
     };
-    let own = use_selection(model, which);
-    let other = use_selection(model, beside.unwrap_or_default());
+    let mentioning = use_mentioning().of(&question).to_owned();
+    let is_split = which == ALL_TEXTS && beside == Some("");
+    let which = if is_split { "" } else { which };
+    let own = use_selection(model, which, &mentioning);
+    let other = use_selection(model, beside.unwrap_or_default(), if is_split { "" } else { &mentioning });
     let texts = own.len();
     let others = other.len();
 
@@ -260,24 +293,24 @@ pub fn use_about(
         Some(_) => String::new(),
         None => which.to_owned(),
     };
-    let selected = use_selection(model, &selection).ids;
+    // A text that has no hit today may have one tomorrow, so a saved answer rests on all that were searched.
+    let selected = use_selection(model, &selection, "").ids;
+    let with_hits = use_selection(model, &selection, if is_split { "" } else { &mentioning }).ids;
 
     // Only the relay can join two selections of rows.
-    let has_rows = selected.as_ref().is_some_and(|selected| selected.rows() > 0);
-    let used = if has_rows { selected.clone() } else { basis.texts.clone().or_else(|| (*both).clone()) };
+    let has_rows = with_hits.as_ref().is_some_and(|selected| selected.rows() > 0);
+    let used = if has_rows { with_hits.clone() } else { basis.texts.clone().or_else(|| (*both).clone()) };
     let names = use_memo(used.clone(), |used| {
         used.as_ref().map(|used| (fingerprint(model, used), cited(model, used)))
     });
 
-    // Counts and phrases come from jobs, which the page asks for in its own way.
-    let options = use_options(if selection.is_empty() { "*" } else { &selection });
+    // A count comes from a job, which the page asks for in its own way.
+    let mut options = use_options(&selection);
+    options.analysis.length = length;
     let mut requests = basis.requests.clone();
     requests.retain(|path| !path.contains("limit=1&") && !path.ends_with("limit=1"));
-    if let Question::Phrases { length, .. } = &question {
-        let request = Request::asking("ngrams", WordList::SIGNATURE, &options.common, &Analysis::default());
-        requests = vec![request.parameter("length", Some(&length.to_string())).into_path()];
-    } else if model.shown_question().is_none() {
-        requests = vec![options.among(&selection).request("words", WordList::SIGNATURE).into_path()];
+    if model.shown_question().is_none() {
+        requests = vec![options.request("words", WordList::SIGNATURE).into_path()];
     }
 
     let reference = beside.map(|beside| match (word_lists::name_of(model, beside), other.name) {
@@ -298,8 +331,9 @@ pub fn use_about(
         *is_share = Some(trend::shows_share(model, by, *is_share));
     }
 
-    let described = describe(&question);
-    let filter = own.name.or_else(|| (stored.len() == 1).then(|| stored[0].name.clone()));
+    let described = describe(&question, length.unwrap_or(1));
+    let filter =
+        with_search(own.name, &mentioning).or_else(|| (stored.len() == 1).then(|| stored[0].name.clone()));
     let hides = match question {
         Question::Trend { ref words, .. } => words.is_empty(),
         Question::Variety { .. } | Question::Read { .. } | Question::Rows { .. } => false,
@@ -315,7 +349,12 @@ pub fn use_about(
             "headings",
             analysis.headings.clone().filter(|it| described.ends_with(" by part") && !it.is_empty()),
         ),
-        ("texts", Some(count(basis.texts.as_ref().map_or(texts, |used| used.len()) as u64))),
+        // A count of some rows does not keep which.
+        (
+            "texts",
+            job.is_none_or(|job| job.is_whole())
+                .then(|| count(basis.texts.as_ref().map_or(texts, |used| used.len()) as u64)),
+        ),
         ("incomplete", incomplete(model, used.as_ref().map(|used| &used.singles))),
         ("filter", Some(filter.clone().unwrap_or_else(|| "none".to_owned()))),
         ("compared with", reference),
@@ -348,7 +387,13 @@ pub fn use_about(
     let cited = names.as_ref().as_ref().map_or("", |(_, cited)| cited);
     let citation = format!("{} The word rules are: {}. {cited}", about.sentences(), mode.description());
     let fingerprints = basis.fingerprints_of(&selection);
-    Described { about, question: described, citation, selection, selected, requests, fingerprints }
+    let question = if mentioning.is_empty() {
+        described
+    } else {
+        format!("{described}, in texts that mention “{mentioning}”")
+    };
+    let texts = with_hits.map_or(0, |texts| texts.len());
+    Described { about, question, citation, selection, selected, texts, requests, fingerprints }
 }
 
 /// The tables among these texts whose import has not finished.

@@ -1,10 +1,11 @@
-//! Follows a class while its texts arrive, and a project while its files change.
+//! Follows the texts of a room while they change, above all those of a class or a project.
 
 use crate::page::browser::address;
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::{Action, Model};
 use crate::page::state::question::Question;
 use crate::page::widgets::delay::use_lasting;
+use gloo_timers::callback::Timeout;
 use node::state_machine::Author;
 use node::wire::invitation::Permission;
 use yew::prelude::*;
@@ -56,5 +57,15 @@ pub fn use_return_to_class(model: &Model) {
         if former.replace(*essays) < *essays && is_own && address::permission() == Permission::Manage {
             controller.dispatch(Action::Select(None));
         }
+    });
+}
+
+/// Reports when no text has been added or deleted for a moment. A room without a count then shows its word list.
+#[hook]
+pub fn use_settling(model: &Model) {
+    let controller = use_controller();
+    use_effect_with(model.is_changing.then_some(model.stored_changed), move |change| {
+        let pause = change.map(|_| Timeout::new(GATHERING_MS, move || controller.dispatch(Action::Settled)));
+        move || drop(pause)
     });
 }

@@ -3,7 +3,7 @@
 use super::figures::{Row, bar, forms, largest, shown, without};
 use super::{is_phone, literally};
 use crate::page::browser::address;
-use crate::page::browser::format::{count, plural, rate};
+use crate::page::browser::format::{capitalised, count, plural, rate};
 use crate::page::browser::http::use_answer;
 use crate::page::charts::multiples::{Kind, Mark, Multiples, Panel};
 use crate::page::charts::{Chart, Content, Figure, offer};
@@ -11,6 +11,7 @@ use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::request::{use_ask, use_options};
 use crate::page::state::sentences;
 use crate::page::state::word_uses::use_frequencies;
+use crate::page::widgets::analysis_form::Length;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
 use crate::page::widgets::markup::naming;
@@ -58,6 +59,8 @@ pub fn Comparison(props: &Props) -> Html {
     let mut options = use_options("");
     options.common.keep_negations = !options.common.stop_words.is_empty();
     let query = if *is_list {
+        // A frequency list has single words.
+        options.analysis.length = None;
         options.compare(a, None, Some(b), TOP)
     } else {
         options.compare(a, Some(b), None, TOP)
@@ -74,6 +77,8 @@ pub fn Comparison(props: &Props) -> Html {
     let sides: Vec<Side> =
         spreads.into_iter().zip(on_words).map(|(spread, on_word)| Side { spread, on_word }).collect();
 
+    let has_phrases = options.analysis.length() > 1;
+    let mut heading = Html::default();
     let mut tables = Html::default();
     let found = match answer.as_deref() {
         _ if a == b => {
@@ -85,17 +90,22 @@ pub fn Comparison(props: &Props) -> Html {
                     if report.mode != options.common.word_rules() {
                         <p class="quiet">{ sentences::other_rules(report.mode) }</p>
                     }
-                    <div class="charts">{ for [0, 1].map(|at| keywords(report, at, names, &folder, &sides[at])) }</div>
+                    <div class="charts">{ for [0, 1].map(|at| keywords(report, at, has_phrases, names, &folder, &sides[at])) }</div>
                     { forms(found) }{ export::table("keywords", found.add_to_sheet(Sheet::from(report))) }
                 </>
             };
-            chart(report, *is_list, names, remark.as_deref(), &folder, &sides)
+            let (title, figure) = chart(report, *is_list, names, remark.as_deref(), &folder, &sides);
+            heading = title;
+            figure
         }
         _ => without(answer.as_deref()),
     };
     html! {
         <div id="typical-words">
-            <div class="first">{ found }</div>
+            <div class="first">
+                <div class="title">{ heading } if !is_list { <Length /> }</div>
+                { found }
+            </div>
             if !address::only_watches() {
                 { settings("the groups that are compared", props.sides.clone()) }
             }
@@ -125,6 +135,10 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize, selection: &str) -
     let mut words = Vec::new();
     if let Some(report) = report {
         options = options.among(&job.map_or_else(|| selection.to_owned(), |job| job.to_string()));
+        // A count has only the texts of its side, which may be those without a hit.
+        if job.is_some() {
+            options = options.without_mentioning();
+        }
         options.common.mode = Some(report.mode);
         options.analysis.regex = false;
         words.extend([&report.typical.a, &report.typical.b][side].iter().map(|word| literally(&word.word)));
@@ -156,6 +170,7 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize, selection: &str) -
     Some((table.columns.len() as u64, texts.collect()))
 }
 
+/// Returns its heading, and the chart.
 fn chart(
     report: &ComparisonReport,
     is_list: bool,
@@ -163,7 +178,7 @@ fn chart(
     remark: Option<&str>,
     folder: &Folder,
     sides: &[Side],
-) -> Html {
+) -> (Html, Html) {
     let names =
         [0, 1].map(|side| names[side].clone().unwrap_or_else(|| folder.shorten(&report.texts[side].name)));
     let is_rare = |side: usize, word: &ComparedWord| {
@@ -223,12 +238,14 @@ fn chart(
             on_words[mark.series].emit(mark.label.clone());
         }
     });
-    html! { <><h2 class="asked">{ naming(&chart.title, &[&names[0], &names[1]]) }</h2><Figure chart={chart.clone()} {on_mark} />{ offer("keyword chart", &chart, "") }</> }
+    let heading = html! { <h2 class="asked">{ naming(&chart.title, &[&names[0], &names[1]]) }</h2> };
+    (heading, html! { <><Figure chart={chart.clone()} {on_mark} />{ offer("keyword chart", &chart, "") }</> })
 }
 
 fn keywords(
     report: &ComparisonReport,
     side: usize,
+    has_phrases: bool,
     names: &[Option<String>; 2],
     folder: &Folder,
     Side { spread, on_word }: &Side,
@@ -254,6 +271,8 @@ fn keywords(
         }
     };
 
+    let entries = sentences::entries(has_phrases);
+    let entry = entries.trim_end_matches('s');
     // The most evidence comes first.
     let is_sure = |word: &ComparedWord| word.g2.is_some_and(|g2| g2.abs() >= EVIDENCE_MIN);
     let (sure, unsure) = words.split_at(words.partition_point(is_sure));
@@ -261,12 +280,12 @@ fn keywords(
         <table class="figures">
             <caption>
                 { "Keywords of " }<bdi>{ folder.shorten(&names[0]) }</bdi>
-                <span class="quiet">{ format!(" {}", plural(report.texts[side].total, "word", "words")) }</span>
+                <span class="quiet">{ format!(" {}", plural(report.texts[side].total, entry, entries)) }</span>
             </caption>
             <thead>
                 <tr>
-                    <th scope="col" rowspan="2">{ "Word" }</th>
-                    <th scope="colgroup" colspan="2" class="number">{ "Per million words" }</th>
+                    <th scope="col" rowspan="2">{ capitalised(entry) }</th>
+                    <th scope="colgroup" colspan="2" class="number">{ format!("Per million {entries}") }</th>
                     if let Some((all, _)) = spread {
                         <th scope="col" rowspan="2" class="number">{ "Texts" }<small>{ format!("of {}", count(*all)) }</small></th>
                     }

@@ -1,6 +1,7 @@
 //! The concordance, which loads more hits as the reader scrolls.
 
 use super::passage::Passage;
+use super::tabs::marking;
 use crate::page::browser::http::{Fetched, Stop, fetch_until};
 use crate::page::state::basis::use_reported_request;
 use crate::page::state::folder::{Folder, use_folder};
@@ -37,6 +38,9 @@ const ORDERS: [(HitOrder, &str, &str); 4] = [
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub phrase: String,
+    /// Whether `phrase` has several searches, separated by commas.
+    #[prop_or_default]
+    pub is_list: bool,
     /// A selection, or the id of a part.
     pub texts: String,
     /// Whether it explains one point of a chart. The export menu describes the whole chart, so it is not offered there.
@@ -88,21 +92,22 @@ fn cursor_before(text: &str, at: u64) -> String {
     at.checked_sub(1).map(|before| format!("{text}-{before}-")).unwrap_or_default()
 }
 
-/// The pages loaded so far, and a callback that loads the next.
+/// The pages loaded so far, a callback that loads the next, and all pages for a file.
 #[hook]
 fn use_lines(
-    phrase: &str,
-    texts: &str,
+    props: &Props,
     sort: HitOrder,
     is_sample: bool,
-    is_detail: bool,
-) -> (UseStateHandle<Pages>, Callback<()>) {
+) -> (UseStateHandle<Pages>, Callback<()>, export::Pages) {
+    let &Props { ref phrase, is_list, ref texts, is_detail, .. } = props;
     let lines = use_state(Pages::default);
     let latest = use_mut_ref(|| None::<Stop>);
     let (texts, bytes) = locate(texts).unwrap_or((texts, 0..u64::MAX));
     let mut options = use_options(texts);
     options.common.sample = is_sample.then_some(SAMPLE_LINES);
+    options.analysis.any = is_list;
     let question = Find { phrase: phrase.to_owned(), sort, ..Find::default() };
+    let all = export::Pages::of(&options, &question);
     let path = options.ask(&question).into_path();
     use_reported_request(if is_detail {
         String::new()
@@ -141,7 +146,7 @@ fn use_lines(
             }
         })
     };
-    (lines, more)
+    (lines, more, all)
 }
 
 fn quotation(line: &LineView) -> Option<Quotation> {
@@ -160,12 +165,12 @@ fn source(line: &LineView, folder: &Folder) -> String {
 
 #[component]
 pub fn Concordance(props: &Props) -> Html {
-    let Props { model, phrase, texts, is_detail } = props;
+    let Props { model, phrase, is_list, texts, is_detail } = props;
     let folder = use_folder();
     let order = use_state(|| ORDERS[0].1.to_owned());
     let sort =
         ORDERS.iter().find(|(_, value, _)| *value == *order).map_or(HitOrder::Text, |(sort, ..)| *sort);
-    let (lines, more) = use_lines(phrase, texts, sort, *order == SAMPLE, *is_detail);
+    let (lines, more, all) = use_lines(props, sort, *order == SAMPLE);
     let opened = use_state(|| None::<usize>);
     use_effect_with((phrase.clone(), texts.clone(), (*order).clone()), {
         let opened = opened.clone();
@@ -217,7 +222,7 @@ pub fn Concordance(props: &Props) -> Html {
                         if has_texts {
                             <p class="quiet"><bdi>{ line.name.clone() }</bdi></p>
                         }
-                        <Passage {document} at={line.at} length={line.hit.len()} phrase={phrase.clone()} />
+                        <Passage {document} at={line.at} length={line.hit.len()} phrase={if *is_list { marking(phrase) } else { phrase.clone() }} />
                     </td></tr>
                 }
             </>
@@ -257,12 +262,12 @@ pub fn Concordance(props: &Props) -> Html {
             if lines.is_waiting {
                 <p class="quiet">{ "Searching …" }</p>
             }
-            if let Some(list) = lines.list.clone().filter(|_| !shown.is_empty()) {
+            if !shown.is_empty() {
                 <p>
                     if lines.cursor().is_some() {
                         <button class="link more" onclick={more.reform(|_: MouseEvent| ())}>{ "More lines" }</button>
                     }
-                    { (!is_detail).then(|| export::quoting_table(&format!("{} lines with {phrase}", shown.len()), shown.iter().filter_map(quotation).collect(), move || list.sheet().into())) }
+                    { (!is_detail).then(|| export::quoting_table(&format!("{} lines with {phrase}", if *order == SAMPLE { "a sample of the" } else { "all" }), shown.iter().filter_map(quotation).collect(), all)) }
                 </p>
             }
         </div>

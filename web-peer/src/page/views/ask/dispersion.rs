@@ -49,13 +49,14 @@ pub fn Dispersion(props: &Props) -> Html {
         let opened = opened.clone();
         Callback::from(move |place: usize| opened.set(Some((document, place))))
     };
-    // A table that stands for its rows has no positions.
-    let has_positions = spread.hits == 0 || spread.texts.iter().any(|text| !text.places.is_empty());
-    let may_read = !address::hides_texts() && has_positions;
+    let may_read = !address::hides_texts();
+    // The marks of a table are its rows with hits, and do not say which those are.
+    let readable =
+        |text: &SpreadView| text.document.parse().ok().filter(|id| may_read && model.table_of(*id).is_none());
 
     let passage = opened.and_then(|(id, place)| {
         let text = spread.texts.iter().find(|text| text.document == id.to_string())?;
-        model.documents.get(&id).or(model.table_of(id))?;
+        model.documents.get(&id)?;
         let share = text.places.get(place)?;
         let step = |to: usize, label: &'static str| html! {
             <button disabled={to >= text.places.len()} onclick={open(id).reform(move |_: MouseEvent| to)}>{ label }</button>
@@ -79,7 +80,7 @@ pub fn Dispersion(props: &Props) -> Html {
             <h3>{ "Dispersion" }</h3>
             <p class="quiet">
                 { sentences::spread(spread) }
-                if may_read && spread.hits > 0 {
+                if spread.texts.iter().any(|text| text.hits > 0 && readable(text).is_some()) {
                     { " Click a mark to read the passage." }
                 }
             </p>
@@ -94,7 +95,7 @@ pub fn Dispersion(props: &Props) -> Html {
                         </tr>
                     </thead>
                     <tbody>
-                        { for spread.texts.iter().map(|text| strip(text, &folder, text.document.parse().ok().filter(|_| may_read).map(open))) }
+                        { for spread.texts.iter().map(|text| strip(text, &folder, readable(text).map(open))) }
                     </tbody>
                 </table>
             </div>
@@ -113,7 +114,7 @@ pub fn Dispersion(props: &Props) -> Html {
 }
 
 /// A click opens the nearest hit. For keyboard users, the count opens the first.
-/// `on_open` is `None` for view-only links.
+/// `on_open` is `None` for view-only links, which see no marks, and for tables.
 fn strip(text: &SpreadView, folder: &Folder, on_open: Option<Callback<usize>>) -> Html {
     let marks = text.places.iter().fold(String::new(), |mut marks, place| {
         let _to_a_string = write!(marks, "M{:.1} 2V18", place * 1000.0);
@@ -146,9 +147,9 @@ fn strip(text: &SpreadView, folder: &Folder, on_open: Option<Callback<usize>>) -
                     { count(text.hits) }
                 }
             </td>
-            if on_open.is_some() {
+            if !address::hides_texts() {
                 <td class="strip">
-                    <div onclick={on_click}>
+                    <div class={on_open.is_none().then_some("inert")} onclick={on_click}>
                         <svg viewBox="0 0 1000 20" preserveAspectRatio="none" aria-hidden="true">
                             <path class="ground" d="M0 10H1000" />
                             <path class="marks" d={marks} />

@@ -17,8 +17,8 @@ pub struct Props {
     /// The size of the whole text.
     pub bytes: u64,
     pub shown: Range<u64>,
-    #[prop_or_default]
-    pub marked: Range<u64>,
+    /// The hits, in order.
+    pub marked: Vec<Range<u64>>,
 }
 
 async fn fetch(text: DocumentId, part: Range<u64>, stop: AbortSignal) -> Option<Vec<u8>> {
@@ -52,18 +52,23 @@ pub fn Excerpt(Props { text, bytes, shown, marked }: &Props) -> Html {
     };
 
     let offset = |at: u64| (at.saturating_sub(shown.start) as usize).min(content.len());
-    let (before, rest) = content.split_at(offset(marked.start));
-    let (hit, after) = rest.split_at(offset(marked.end) - before.len());
     // The ends may cut a character.
-    let [before, hit, after] =
-        [before, hit, after].map(|part| readable(String::from_utf8_lossy(part).trim_matches('\u{FFFD}')));
+    let part =
+        |bytes: Range<usize>| readable(String::from_utf8_lossy(&content[bytes]).trim_matches('\u{FFFD}'));
+
+    let mut runs = Vec::new();
+    let mut done = 0;
+    for hit in marked {
+        // The hits of several searches can overlap.
+        let [start, end] = [hit.start, hit.end].map(|at| offset(at).max(done));
+        if start < end {
+            runs.push(html! { <>{ part(done..start) }<mark>{ part(start..end) }</mark></> });
+            done = end;
+        }
+    }
     html! {
         <span dir="auto" translate="no">
-            { (shown.start > 0).then_some("…") }{ before }
-            if !hit.is_empty() {
-                <mark>{ hit }</mark>
-            }
-            { after }{ (shown.end < *bytes).then_some("…") }
+            { (shown.start > 0).then_some("…") }{ for runs }{ part(done..content.len()) }{ (shown.end < *bytes).then_some("…") }
         </span>
     }
 }

@@ -1,6 +1,6 @@
 //! Figures with their bars and, a click away, their formulas.
 
-use crate::page::browser::format::{count, figure, rate};
+use crate::page::browser::format::figure;
 use crate::page::widgets::markup::{self, warning};
 use questions::Answered;
 use yew::prelude::*;
@@ -21,18 +21,6 @@ pub fn shown(value: Option<f64>) -> String {
 
 pub fn largest(values: impl Iterator<Item = Option<f64>>) -> f64 {
     values.flatten().fold(0.0f64, |largest, value| largest.max(value.abs()))
-}
-
-/// The first cells in a list of words or phrases. `most` is the highest number of `times` in it.
-pub fn frequency(word: &str, times: u64, most: f64, per_million: f64, on_word: &Callback<String>) -> Html {
-    let asked = word.to_owned();
-    html! {
-        <>
-            <th scope="row"><button class="link" onclick={on_word.reform(move |_| asked.clone())}><bdi>{ word }</bdi></button></th>
-            <td class="number">{ count(times) }{ bar(Some(times as f64), most) }</td>
-            <td class="number">{ rate(per_million) }</td>
-        </>
-    }
 }
 
 #[derive(PartialEq, Properties)]

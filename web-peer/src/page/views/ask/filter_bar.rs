@@ -1,14 +1,17 @@
-//! Selects the texts of all questions: by values and ranges of their fields, or one by one.
+//! Selects the texts of all questions: by values and ranges of their fields, by a search, or one by one.
 
 use super::date_order;
+use crate::page::browser::address;
 use crate::page::browser::format::{count, shorten};
 use crate::page::browser::http::use_answer;
 use crate::page::state::fields::{Field, Fields, Value, written};
 use crate::page::state::filter::{Clause, Test, all_of, passing};
+use crate::page::state::mentioning::use_mentioning;
+use crate::page::state::request::given;
 use crate::page::state::rows::summary_path;
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
-use crate::page::widgets::markup::{value_in, value_of, warning};
+use crate::page::widgets::markup::{quoting, value_in, value_of, warning};
 use crate::page::widgets::popover::{Popover, close_menu};
 use crate::page::widgets::text_checkboxes::Ticks;
 use api::TableSummary;
@@ -46,11 +49,16 @@ pub struct Props {
     /// The number of texts that remain, if it is known.
     pub remaining: Option<usize>,
     pub on_choose: Callback<String>,
+    /// The search of the answer on show, unless the filter has it already.
+    pub offered_search: Option<String>,
+    /// Sets the filter's search. An empty one removes it.
+    pub on_mention: Callback<String>,
 }
 
 #[component]
 pub fn FilterBar(props: &Props) -> Html {
-    let Props { texts, fields, on_choose, .. } = props;
+    let Props { texts, fields, on_choose, on_mention, .. } = props;
+    let mentioning = use_mentioning().0.clone();
     let chosen = Chosen::read(&props.chosen, fields);
     let clauses = chosen.clauses();
     let added = use_state(Vec::<String>::new);
@@ -84,11 +92,26 @@ pub fn FilterBar(props: &Props) -> Html {
         html! { <button data-field={field.name.clone()} {onclick}><bdi>{ field.title() }</bdi></button> }
     };
 
-    let is_unused = shown.is_empty() && props.chosen.is_empty();
+    let may_search = !address::hides_texts();
+    let offered_search = props.offered_search.clone().filter(|_| may_search);
+    let has_search = !mentioning.is_empty();
+    let is_set = has_search || !props.chosen.is_empty();
+    let is_unused = shown.is_empty() && !is_set && offered_search.is_none();
+    let clear = {
+        let on_choose = on_choose.clone();
+        let on_mention = has_search.then(|| on_mention.clone());
+        move |_| {
+            on_mention.iter().for_each(|on_mention| on_mention.emit(String::new()));
+            on_choose.emit(String::new());
+        }
+    };
     let ticked = if let Chosen::Texts(ids) = &chosen { ids.clone() } else { BTreeSet::new() };
     html! {
         <>
             <Popover id="more-filters" label="Filter">
+                if may_search && !has_search {
+                    <SearchForm search="" {on_mention} />
+                }
                 if !more.is_empty() {
                     <h3>{ "Filter by" }</h3>
                     <div class="choices">{ for more.into_iter().map(offer) }</div>
@@ -97,13 +120,65 @@ pub fn FilterBar(props: &Props) -> Html {
                 <Ticks legend="Only in these texts" texts={texts.clone()} {ticked} on_change={on_choose.reform(|texts| written(&texts))} />
             </Popover>
             <div id="filter" class={is_unused.then_some("unseen")} role="group" aria-label="Filter">
-                <span id="remaining" role="status">{ sentences::remaining(&chosen, props.remaining, props.all) }</span>
-                if !props.chosen.is_empty() {
-                    <button id="clear-filter" class="link" onclick={on_choose.reform(|_| String::new())}>{ "Clear" }</button>
+                <span id="remaining" role="status">{ sentences::remaining(&chosen, has_search, props.remaining, props.all) }</span>
+                if is_set {
+                    <button id="clear-filter" class="link" onclick={clear}>{ "Clear" }</button>
                 }
                 <div class="menus">{ for shown.into_iter().map(menu) }</div>
+                <div class="menus">{ search_controls(&mentioning, offered_search, on_mention) }</div>
             </div>
         </>
+    }
+}
+
+/// The menu of the filter's search, and the button that makes another search the filter's.
+fn search_controls(mentioning: &str, offered: Option<String>, on_mention: &Callback<String>) -> Html {
+    let offer = offered.map(|search| {
+        let label = format!("Only texts that mention “{}”", shorten(&search, LABEL_CHARS_MAX));
+        html! { <button id="mention" onclick={on_mention.reform(move |_| search.clone())}>{ quoting(&label) }</button> }
+    });
+    html! {
+        <>
+            if !mentioning.is_empty() {
+                <Popover id="mentioning" class="chosen" label={format!("Mentioning: {}", shorten(mentioning, LABEL_CHARS_MAX))}>
+                    <SearchForm search={mentioning.to_owned()} {on_mention} />
+                </Popover>
+            }
+            { offer }
+        </>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct SearchProps {
+    search: String,
+    on_mention: Callback<String>,
+}
+
+#[component]
+fn SearchForm(SearchProps { search, on_mention }: &SearchProps) -> Html {
+    let input = use_node_ref();
+    // Set only when the filter changes, so that cluster events do not overwrite typing.
+    use_effect_with((search.clone(), input.clone()), |(search, input)| {
+        input.cast::<HtmlInputElement>().inspect(|input| input.set_value(search));
+    });
+
+    let onsubmit = on_mention.reform({
+        let input = input.clone();
+        move |event: SubmitEvent| {
+            event.prevent_default();
+            close_menu(&event);
+            value_in(&input).trim().to_owned()
+        }
+    });
+    html! {
+        <form class="mentions" autocomplete="off" {onsubmit}>
+            <label>{ "Texts that mention" }<input ref={input} placeholder="e.g. crash*, not working" autocapitalize="off" spellcheck="false" /></label>
+            <button>{ "Apply" }</button>
+            if !search.is_empty() {
+                <button type="button" class="link" onclick={on_mention.reform(|_| String::new())}>{ "Remove" }</button>
+            }
+        </form>
     }
 }
 
@@ -148,7 +223,7 @@ fn Menu(props: &MenuProps) -> Html {
         chosen.clauses().iter().partition(|clause| clause.field.name == field.name);
     let test = own.first().map(|clause| clause.test.clone());
     let others: Vec<&Value> = others.iter().map(|clause| &clause.value).collect();
-    let among = passing(others.iter().copied());
+    let among = use_singles_among(&others);
 
     let answered = use_state_eq(|| None);
     let stated = if let Some(Test::Range { order, .. }) = test { order } else { None };
@@ -201,6 +276,17 @@ fn Menu(props: &MenuProps) -> Html {
                 <Values fields={props.fields.clone()} at={props.at} {test} among={among.map(Rc::new)} others={all_of(&others)} {apply} />
             }
         </>
+    }
+}
+
+/// The single texts that have these values and a hit of the filter's search. `None` stands for all.
+#[hook]
+fn use_singles_among(values: &[&Value]) -> Option<BTreeSet<DocumentId>> {
+    let mentioning = use_mentioning();
+    let path = given(&mentioning.0).map(|search| summary_path(&all_of(values), &search, ""));
+    match use_answer::<TableSummary>(path.unwrap_or_default()).as_deref() {
+        Some(Ok(summary)) => Some(summary.documents.iter().copied().collect()),
+        _ => passing(values.iter().copied()),
     }
 }
 
@@ -304,9 +390,11 @@ fn Range(props: &ControlProps) -> Html {
 /// The numbers of selected rows that have each value of a field. `None` while they are being fetched, or if they are not needed.
 #[hook]
 fn use_rows_by_value(field: &Field, selection: &str) -> Rc<Option<BTreeMap<ValueKey, usize>>> {
-    let is_needed = !selection.is_empty() && field.every().iter().any(|value| value.rows > 0);
+    let mentioning = use_mentioning();
+    let is_narrowed = !selection.is_empty() || !mentioning.0.is_empty();
+    let is_needed = is_narrowed && field.every().iter().any(|value| value.rows > 0);
     let answer = use_answer::<TableSummary>(if is_needed {
-        summary_path(selection, &field.name)
+        summary_path(selection, &mentioning.0, &field.name)
     } else {
         String::new()
     });
@@ -340,7 +428,7 @@ fn Values(props: &ControlProps) -> Html {
             .map_or(value.rows, |rows| rows.get(&field.scale.key(&value.label)).copied().unwrap_or(0));
         match &props.among {
             Some(among) => rows + value.texts.iter().filter(|id| among.contains(id)).count(),
-            None => value.len(),
+            None => rows + value.texts.len(),
         }
     };
     let is_ticked = |value: &Value| ticked.borrow().contains(&value.label);

@@ -3,6 +3,7 @@
 use super::figures::{forms, without};
 use super::reader::{Start, use_first_hit};
 use super::{in_context, literally, sides};
+use crate::page::browser::format::capitalised;
 use crate::page::charts::multiples::{Kind, Mark, Multiples, Panel};
 use crate::page::charts::{Chart, Content, offer};
 use crate::page::state::fields::{Fields, Value, written};
@@ -13,7 +14,7 @@ use crate::page::state::request::{given, use_ask, use_options_by_part};
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::state::top_words::WordCount;
-use crate::page::widgets::analysis_form::Division;
+use crate::page::widgets::analysis_form::{Division, Length};
 use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
@@ -40,21 +41,23 @@ pub struct Props {
 
 #[component]
 pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Html {
-    let (field, each) = match &**by {
-        BY_PART => ("", "part"),
-        BY_TEXT => ("", "text"),
-        field => (field, field.rsplit(':').next().unwrap_or(field)),
-    };
+    let field = if [BY_PART, BY_TEXT].contains(&&**by) { "" } else { by };
+    let each = sides::group_noun(by);
+    let mut options = use_options_by_part(texts, by == BY_PART);
+    options.analysis.by_text = by == BY_TEXT;
+
     let mut question = Distinctive { by: given(field), ..Distinctive::default() };
-    let mut title = format!("What sets each {} apart", each.to_lowercase());
+    let mut title = format!("What sets each {each} apart");
     let mut meaning = CAPTION;
     if by != BY_PART && has_short_essays(model) {
         question = Distinctive { exclusive: true, min: 1, top: 8, ..question };
-        title = format!("Words that only one {} uses", each.to_lowercase());
+        title = format!(
+            "{} that only one {each} uses",
+            capitalised(sentences::entries(options.analysis.length() > 1))
+        );
         meaning = "Up to eight each, the most frequent and longest first.";
     }
 
-    let options = use_options_by_part(texts, by == BY_PART);
     let answer = use_ask(Some(options.ask(&question)));
 
     let folder = use_folder();
@@ -147,8 +150,8 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
     let controls = html! { <>{ sides::kinds(&model.texts(), fields, by, texts, on_ask) } if by == BY_PART { <Division /> }</> };
     html! {
         <div id="distinctive">
-            <h2 class="asked">{ title }{ among.clone() }</h2>
-            { settings(&format!("each {}", each.to_lowercase()), controls) }
+            <div class="title"><h2 class="asked">{ title }{ among.clone() }</h2><Length /></div>
+            { settings(&format!("each {each}"), controls) }
             { found }
             <Hiding />
         </div>

@@ -13,10 +13,10 @@ mod excerpt;
 mod figures;
 mod filter_bar;
 mod grouped;
+mod hits;
 mod keywords;
 mod narrowing;
 mod passage;
-mod phrases;
 mod reader;
 mod remarks;
 mod rows;
@@ -30,6 +30,7 @@ mod trend;
 mod variety;
 mod word;
 mod word_list;
+mod word_lists;
 
 pub use tabular::LINKS;
 use tabular::TABLES;
@@ -41,8 +42,11 @@ use crate::page::state::basis::{Basis, BasisReporter};
 use crate::page::state::controller::use_controller;
 use crate::page::state::fields::{Field, Value, written};
 use crate::page::state::hidden_words::{Hidden, use_hidden};
+use crate::page::state::mentioning::{Mentioning, use_mentioning, with_search};
 use crate::page::state::model::{Model, ModelProps};
-use crate::page::state::question::{Question, filter_in_address, filter_of_address, mode_of_address};
+use crate::page::state::question::{
+    ALL_TEXTS, Question, filter_in_address, filter_of_address, mode_of_address,
+};
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::state::warnings::{Reporter, Warnings};
@@ -56,7 +60,7 @@ use crate::page::widgets::rules_form::Rules;
 use about::{Described, use_about, use_selection};
 use base::ids::{DocumentId, JobId};
 use filter_bar::{CurrentFilter, use_filter};
-use node::state_machine::Job;
+use node::state_machine::{Job, JobState};
 use questions::Analysis;
 use saved::{SaveForm, SavedAnswers, use_saved_answers};
 use search::Search;
@@ -77,6 +81,7 @@ fn use_question_in_address(asked: Option<Question>, settings: Vec<String>, filte
     let mode = use_mode();
     let analysis = use_analysis();
     let hidden = use_hidden();
+    let mentioning = use_mentioning().setter();
     let latest = use_mut_ref(|| hidden.clone());
     latest.replace(hidden);
     let latest_mode = use_mut_ref(|| mode.clone());
@@ -100,6 +105,7 @@ fn use_question_in_address(asked: Option<Question>, settings: Vec<String>, filte
             if let Some(asked) = analysis::of_address() {
                 analysis.set(asked);
                 filter.set(filter_of_address());
+                mentioning.set(Mentioning::of_address());
             }
             // Only a saved answer brings its hidden words. After *Back*, the user's latest choice holds.
             let hidden = latest.borrow().clone();
@@ -123,17 +129,21 @@ pub fn Ask(props: &ModelProps) -> Html {
     let on_ask = use_callback((), move |asked, ()| controller.open(Some(asked)));
     let filter = search::use_chosen(model, on_ask.clone());
     let hidden = use_hidden();
+    let mentioning = use_mentioning();
+    let job = model.shown_job().filter(|_| model.asked.is_none());
+    let length = job.map_or(analysis.length, |job| job.kind.sequence());
     let settings = vec![
         hidden.in_address(),
-        analysis::in_address(&analysis),
+        analysis::in_address(&Analysis { length, ..(*analysis).clone() }),
+        mentioning.in_address(),
         filter_in_address(model.asked.as_ref(), &filter),
     ];
     use_question_in_address(model.asked.clone(), settings.clone(), filter.setter());
     class::use_return_to_class(model);
     class::use_asking_again(model);
+    class::use_settling(model);
     let saved = use_saved_answers(model);
 
-    let job = model.shown_job().filter(|_| model.asked.is_none());
     let counted_in = job.map_or(*mode, |job| job.options.mode);
     let counted = use_memo((job.map(|job| job.id), model.texts_changed), |_| texts_of(model, job));
     let counted = (*counted).clone();
@@ -146,15 +156,15 @@ pub fn Ask(props: &ModelProps) -> Html {
         move |&(mode, is_grouped, is_count)| {
             let (former_mode, was_grouped) = former.replace((mode, is_grouped));
             if is_count && (former_mode != mode || is_grouped && !was_grouped) {
-                on_ask.emit(Question::WordList { texts });
+                on_ask.emit(Question::word_list(&texts));
             } else if is_count {
-                analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
+                analysis.set(Analysis { forms: None, lemmas: None, length, ..(*analysis).clone() });
             }
         }
     });
 
     let basis = use_reducer(Basis::default);
-    let Described { about, question: title, citation, selection, selected, requests, fingerprints } =
+    let Described { about, question: title, citation, selection, selected, texts, requests, fingerprints } =
         use_about(model, counted_in, &filter, &counted, &basis);
     let frame = use_node_ref();
     use_effect_with((model.asked.clone(), frame.clone()), |(asked, frame)| {
@@ -166,10 +176,7 @@ pub fn Ask(props: &ModelProps) -> Html {
     // The dialog of an import takes the focus with it when it closes.
     use_effect_with(model.arrived.first().copied(), |arrived| _ = arrived.and_then(|_| recover_focus()));
 
-    let shared = model.shown_question().unwrap_or_else(|| match job.and_then(|job| job.kind.sequence()) {
-        Some(length) => Question::Phrases { length, texts: counted.clone() },
-        None => Question::WordList { texts: counted.clone() },
-    });
+    let shared = model.shown_question().unwrap_or_else(|| Question::word_list(&counted));
     let warnings = use_reducer(Warnings::default);
     let has_figures = !matches!(
         model.asked,
@@ -190,6 +197,7 @@ pub fn Ask(props: &ModelProps) -> Html {
         query,
         selection,
         selected,
+        texts,
         citation: citation.clone(),
         requests,
         fingerprints,
@@ -215,18 +223,25 @@ pub fn Ask(props: &ModelProps) -> Html {
     let mut above = html! { <remarks::Remarks warnings={(*warnings).clone()} asked={model.asked.clone()} {has_split_links} on_ask={&on_ask} /> };
     let is_tall = matches!(model.asked, Some(Question::Trend { .. } | Question::Word { .. }));
     let remarks = if is_tall { std::mem::take(&mut above) } else { Html::default() };
+    let is_done =
+        job.is_some_and(|job| matches!(job.state, JobState::Done(_)) && job.is_whole() && !job.is_slow());
+    let menus = html! {
+        if is_done && !model.documents.is_empty() {
+            <word_list::Menus model={model.clone()} by="" texts={counted.clone()} on_ask={&on_ask} />
+        }
+    };
     let content = html! {
         <div id="ask" ref={frame} tabindex="-1">
             <Search model={model.clone()} chosen={filter.clone()} on_ask={&on_ask} {options} {share} />
             <Later>
-                <div class="answers">
+                <div class={classes!("answers", length.map(|_| "phrases"))}>
                     { above }
                     <ContextProvider<Reporter> context={warnings.dispatcher()}>
                         if let Some(question) = model.shown_question() {
                             <Answers key={model.repeats.to_string()} model={model.clone()} {question} {remarks} {on_ask} />
                         } else {
-                            <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
-                                on_all={on_ask.reform(|_| Question::WordList { texts: String::new() })} />
+                            <Jobs model={model.clone()} {menus} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
+                                on_all={on_ask.reform(|_| Question::word_list(""))} />
                         }
                     </ContextProvider<Reporter>>
                 </div>
@@ -280,13 +295,21 @@ fn texts_of(model: &Model, job: Option<&Rc<Job>>) -> String {
 /// Whether word forms apply to a question.
 fn is_analysed(question: &Question) -> bool {
     match question {
-        Question::Phrases { .. }
-        | Question::Variety { .. }
+        Question::Variety { .. }
         | Question::Rows { .. }
         | Question::Saved { .. }
         | Question::Shared { .. } => false,
         Question::Table { index, .. } => TABLES[*index].signature.analysis.contains(&"forms"),
         _ => true,
+    }
+}
+
+/// Whether the length of phrases applies to a question.
+fn has_length(question: &Question) -> bool {
+    match question {
+        Question::WordList { .. } | Question::Keywords { .. } | Question::Comparison { .. } => true,
+        Question::Trend { words, .. } => words.is_empty(),
+        _ => false,
     }
 }
 
@@ -315,7 +338,7 @@ fn is_phone() -> bool {
 }
 
 fn in_context(word: &str, texts: &str) -> Question {
-    Question::Word { phrase: literally(word), by: String::new(), texts: texts.to_owned() }
+    Question::Word { phrase: literally(word), is_list: false, by: String::new(), texts: texts.to_owned() }
 }
 
 #[derive(PartialEq, Properties)]
@@ -335,10 +358,11 @@ fn Answers(props: &AnswersProps) -> Html {
     let fields = model.fields_of_texts();
     let filter = use_filter();
     // Part of each heading, where it is not all.
-    let selection = use_selection(model, &texts);
+    let mentioning = use_mentioning();
+    let search = mentioning.of(question).to_owned();
+    let selection = use_selection(model, &texts, &search);
     let selected = selection.ids.clone();
-    let among = selection
-        .name
+    let among = with_search(selection.name, &search)
         .map(|name| html! { <span class="among">{ " · " }<bdi>{ name }</bdi></span> })
         .unwrap_or_default();
     let on_word = on_ask.reform({
@@ -347,34 +371,30 @@ fn Answers(props: &AnswersProps) -> Html {
     });
 
     let is_empty = selected.as_ref().is_some_and(|ids| ids.is_empty())
-        && !Chosen::read(&texts, &fields).clauses().is_empty();
+        && !Chosen::read(&texts, &fields).clauses().is_empty()
+        && search.is_empty();
     match question.clone() {
         Question::Saved { .. } => html! { <saved::SavedList model={model.clone()} /> },
         Question::Shared { id } => html! { <saved::SharedAnswer {id} /> },
         _ if is_empty => {
             html! { <p class="hint">{ "No text passes this filter. Widen it, or choose Clear." }</p> }
         }
-        Question::Rows { .. } => html! { <rows::Rows model={model.clone()} {texts} {among} {on_ask} /> },
+        Question::Rows { search: marked, .. } => {
+            html! { <rows::Rows model={model.clone()} mentioning={search} {marked} {texts} {among} {on_ask} /> }
+        }
         Question::Word { phrase, .. } if phrase.is_empty() => {
             html! { <><p class="hint">{ sentences::WILDCARDS }</p>{ remarks.clone() }</> }
         }
         Question::Trend { words, by, group, is_share, .. } => {
             html! { <trend::Trend model={model.clone()} {selected} {words} {by} {group} {is_share} {texts} {fields} {among} remarks={remarks.clone()} {on_ask} /> }
         }
-        Question::Word { phrase, by, .. } => {
+        Question::Word { phrase, is_list, by, .. } => {
             let on_by = on_ask.reform({
                 let phrase = phrase.clone();
                 let texts = texts.clone();
-                move |by| Question::Word { phrase: phrase.clone(), by, texts: texts.clone() }
+                move |by| Question::Word { phrase: phrase.clone(), is_list, by, texts: texts.clone() }
             });
-            html! { <word::Word model={model.clone()} {phrase} {by} {texts} {among} remarks={remarks.clone()} {on_by} {on_word} /> }
-        }
-        Question::Phrases { length, .. } => {
-            let on_length = on_ask.reform({
-                let texts = texts.clone();
-                move |length| Question::Phrases { length, texts: texts.clone() }
-            });
-            html! { <phrases::Phrases model={model.clone()} {length} {texts} {among} {on_word} {on_length} /> }
+            html! { <word::Word model={model.clone()} {phrase} {is_list} {by} {texts} {among} remarks={remarks.clone()} {on_by} {on_word} /> }
         }
         Question::Variety { window, .. } => {
             let on_window = on_ask.reform({
@@ -387,8 +407,8 @@ fn Answers(props: &AnswersProps) -> Html {
             let fields: Vec<_> = fields.iter().flat_map(Field::groupings).collect();
             html! { <tabular::TableAnswer {index} {values} {texts} {fields} {among} {on_ask} /> }
         }
-        Question::WordList { .. } => {
-            html! { <word_list::WordList model={model.clone()} {texts} {among} {on_word} /> }
+        Question::WordList { by, .. } => {
+            html! { <word_list::WordList model={model.clone()} {by} {texts} {selected} {among} {on_ask} /> }
         }
         Question::Read { text, phrase, .. }
             if text.parse().is_ok_and(|id| model.table_of(id).is_some_and(|it| it.id == id)) =>
@@ -414,8 +434,13 @@ fn Answers(props: &AnswersProps) -> Html {
             let names = [&a, &b].map(|side| label(side).or_else(|| Chosen::read(side, &fields).groups()));
             let narrowing::Narrowed { sides: [first, second], remark } =
                 narrowing::narrowed(model, [&a, &b], &filter);
-            let is_narrowed = first != a || second != b;
+            let is_narrowed = first != a || second != b || !search.is_empty();
+            let is_split = a == ALL_TEXTS && b.is_empty();
+            let of_search =
+                (!is_split && !search.is_empty()).then(|| format!("Only texts that mention “{search}”."));
+            let remark = remark.into_iter().chain(of_search).reduce(|one, other| format!("{one} {other}"));
             let [name, other] = names;
+            let name = name.or_else(|| (a == ALL_TEXTS).then(|| sentences::mentioning(&search)));
             let own = Chosen::read(&a, &fields);
             let rest = if let [clause] = own.clauses() { clause.others() } else { None };
 
@@ -433,6 +458,13 @@ fn Answers(props: &AnswersProps) -> Html {
                 _ => None,
             };
             let on_word = on_ask.reform(move |(word, side, job): (String, String, Option<JobId>)| {
+                // No selection has the texts without a hit, so their words are shown in all texts.
+                if is_split && side.is_empty() {
+                    mentioning.set(Mentioning::default());
+                }
+                if is_split {
+                    return in_context(&word, "");
+                }
                 let is_count = side.is_empty() || job.is_some_and(|job| job.to_string() == side);
                 let texts = job
                     .and_then(|job| counts.jobs.get(&job))

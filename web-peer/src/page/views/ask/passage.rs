@@ -76,7 +76,7 @@ pub struct MarkedProps {
 #[component]
 pub fn Marked(props: &MarkedProps) -> Html {
     let MarkedProps { document, bytes, phrase, place } = props;
-    let options = use_options("");
+    let options = use_options("").without_mentioning();
     let at = (place * *bytes as f64).floor() as u64;
     let answer = use_ask(Some(first_hit(&options, phrase, &document.to_string(), at)));
 

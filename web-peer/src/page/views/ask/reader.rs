@@ -9,6 +9,7 @@ use crate::page::browser::format::{count, percent, plural};
 use crate::page::browser::http::{Fetched, Stop, fetch_until, parameters, use_answer, use_latest};
 use crate::page::browser::lifecycle::Listener;
 use crate::page::state::folder::use_folder;
+use crate::page::state::mentioning::use_mentioning;
 use crate::page::state::model::Model;
 use crate::page::state::question::Question;
 use crate::page::state::request::{Options, given, use_ask, use_options, use_options_by_part};
@@ -48,7 +49,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     let document = id.and_then(|id| model.documents.get(&id)).or(of_row.as_ref());
     let folder = use_folder();
     let filter = use_filter();
-    let options = use_options_by_part(text, true);
+    let options = use_options_by_part(text, true).without_mentioning();
     let plain = Options::default().among(text);
 
     let outline =
@@ -69,9 +70,12 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     use_effect_with(page.as_ref().map(|(path, _)| path.clone()), |_| _ = centre("#reader [aria-current]"));
 
     let among = if filter == *text { "" } else { &filter };
+    let mentioning = use_mentioning().0.clone();
+    let is_listed_by_relay = model.has_tables() || !mentioning.is_empty();
     let later = use_row(
         model,
-        id.filter(|_| model.has_tables()).map(|_| parameters(&[("documents", among), ("after", text)])),
+        id.filter(|_| is_listed_by_relay)
+            .map(|_| parameters(&[("documents", among), ("mentioning", &mentioning), ("after", text)])),
     );
 
     if is_row && row.is_none() {
@@ -104,7 +108,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
 
     let answer = page.as_ref().map(|(_, answer)| &**answer);
     let bytes = document.bytes;
-    let next = if model.has_tables() {
+    let next = if is_listed_by_relay {
         later.flatten().map(|row| row.id)
     } else {
         next_text(model, document.id, &filter)
@@ -158,8 +162,9 @@ pub struct FirstRowProps {
 #[component]
 pub fn FirstRow(FirstRowProps { model, table, phrase, on_ask }: &FirstRowProps) -> Html {
     let filter = use_filter();
-    match use_row(model, Some(parameters(&[("documents", if filter.is_empty() { table } else { &filter })])))
-    {
+    let mentioning = use_mentioning();
+    let which = if filter.is_empty() { table } else { &filter };
+    match use_row(model, Some(parameters(&[("documents", which), ("mentioning", &mentioning.0)]))) {
         Some(Some(row)) => {
             html! { <Reader key={row.id.to_string()} model={model.clone()} text={row.id.to_string()} at=0 phrase={phrase.clone()} {on_ask} /> }
         }

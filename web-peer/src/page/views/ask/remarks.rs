@@ -139,7 +139,7 @@ fn OwnRules() -> Html {
 
 /// Only offers its rules, since they also keep hashtags apart from their words, which changes what a search finds.
 #[component]
-fn LinkRules() -> Html {
+pub fn LinkRules() -> Html {
     let mode = use_mode();
     if !mode.is_words() || mode.has(WordOptions::SOCIAL) || address::only_watches() {
         return Html::default();

@@ -6,10 +6,12 @@ use super::filter_bar::FilterBar;
 use super::is_phone;
 use super::reader::{Start, use_first_hit};
 use super::saved::use_saved;
-use super::tabs::{Tab, first_of};
+use super::tabs::{Tab, concordance_of, is_list, marking};
+use crate::page::state::analysis::use_analysis;
+use crate::page::state::mentioning::{Mentioning, use_mentioning};
 use crate::page::state::model::Model;
 use crate::page::state::preloading::use_preloading;
-use crate::page::state::question::{Question, filter_of_address};
+use crate::page::state::question::{ALL_TEXTS, Question, filter_of_address};
 use crate::page::state::selection::still_there;
 use crate::page::widgets::markup::value_in;
 use crate::page::widgets::popover::Popover;
@@ -58,7 +60,7 @@ pub fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<S
         }
     });
 
-    let shown = model.asked.clone().unwrap_or(Question::WordList { texts: String::new() });
+    let shown = model.asked.clone().unwrap_or(Question::word_list(""));
     use_effect_with(shown.among(&chosen).filter(|_| has_followed), move |changed| {
         let pause =
             changed.clone().map(|changed| Timeout::new(CHOOSING_PAUSE_MS, move || on_ask.emit(changed)));
@@ -67,30 +69,78 @@ pub fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<S
     chosen
 }
 
+/// Sets the filter's search, and asks another question if the one on show does not fit that.
+#[hook]
+fn use_mention_setter(
+    model: &UseReducerHandle<Model>,
+    chosen: &str,
+    on_ask: &Callback<Question>,
+) -> Callback<String> {
+    let mentioning = use_mentioning().setter();
+    // A count has no filter.
+    use_effect_with(model.asked.is_none().then_some(model.repeats), {
+        let mentioning = mentioning.clone();
+        move |count| {
+            if count.is_some() {
+                mentioning.set(Mentioning::default());
+            }
+        }
+    });
+
+    let model = model.clone();
+    let chosen = chosen.to_owned();
+    let on_ask = on_ask.clone();
+    Callback::from(move |search: String| {
+        match &model.asked {
+            None => on_ask.emit(Question::word_list(&chosen)),
+            Some(Question::Comparison { a, .. }) if a == ALL_TEXTS && search.is_empty() => {
+                on_ask.emit(Tab::Keywords.question(&model, "", &chosen, false));
+            }
+            Some(_) => {}
+        }
+        mentioning.set(Mentioning(search));
+    })
+}
+
+/// The search of a question, if its tab has one.
+fn search_of(question: &Question) -> Option<&str> {
+    match question {
+        Question::Word { phrase: search, .. }
+        | Question::Trend { words: search, .. }
+        | Question::Rows { search, .. } => Some(search),
+        Question::Read { phrase, .. } if !phrase.is_empty() => Some(phrase),
+        Question::Table { index, values, .. } if TABLES[*index].has_list() && !values[0].is_empty() => {
+            Some(&values[0])
+        }
+        _ => None,
+    }
+}
+
 #[component]
 pub fn Search(props: &Props) -> Html {
     let Props { model, chosen, on_ask, options, share } = props;
     let input = use_node_ref();
     let is_edited = use_state_eq(|| false);
-    let remaining = use_selected(model, chosen, model.texts_changed).map(|ids| ids.len());
+    let mentioning = use_mentioning();
+    let on_mention = use_mention_setter(model, chosen, on_ask);
+    let is_regex = use_analysis().regex;
+    let remaining = use_selected(model, chosen, &mentioning.0, model.texts_changed).map(|ids| ids.len());
     let read_hit = use_first_hit(on_ask.clone(), true);
     let saved = use_saved().count();
     let preload = use_preloading(model, chosen);
-    let words = match &model.asked {
-        Some(Question::Word { phrase: words, .. } | Question::Trend { words, .. }) => Some(words.clone()),
-        Some(Question::Read { phrase, .. }) if !phrase.is_empty() => Some(phrase.clone()),
-        _ => None,
-    };
+    // A table has its own form, which keeps the line ends of a pasted list.
+    let searched = model.asked.as_ref().filter(|asked| !matches!(asked, Question::Table { .. }));
+    let words = searched.and_then(search_of).map(str::to_owned);
     // Set only when the question changes, so that cluster events do not overwrite typing.
     use_effect_with(
         (words, matches!(model.asked, Some(Question::Word { .. } | Question::Read { .. })), input.clone()),
-        |(words, is_one, input)| {
+        |(words, needs_words, input)| {
             if let (Some(words), Some(input)) = (words, input.cast::<HtmlInputElement>()) {
-                // A tab for one word shows one of a list, and leaves the list for the other tabs.
-                if !is_one || input.value().split(',').all(|row| first_of(row) != words) {
+                // The reader marks a list as one search, and leaves the list for the other tabs.
+                if !needs_words || marking(&input.value()) != *words {
                     input.set_value(words);
                 }
-                if words.is_empty() && *is_one {
+                if words.is_empty() && *needs_words {
                     _ = input.focus();
                 }
             }
@@ -135,16 +185,17 @@ pub fn Search(props: &Props) -> Html {
                 Some(Question::Table { index, values, .. }) if TABLES[*index].has_list() => {
                     Question::Table { index: *index, values: [&[words], &values[1..]].concat(), texts }
                 }
-                _ if words.contains([',', '=']) && first_of(&words) != words => {
-                    Question::trend(&words, &texts)
-                }
+                Some(Question::Rows { .. }) => Question::Rows { search: words, texts },
+                Some(Question::Word { .. }) => concordance_of(&words, &texts),
+                _ if is_list(&words) => Question::trend(&words, &texts),
                 Some(Question::Read { text, at, .. }) => Question::reading(text, *at, &words),
-                _ => Question::Word { phrase: words, by: String::new(), texts },
+                _ => concordance_of(&words, &texts),
             }
         }
     });
 
-    let current = model.asked.clone().unwrap_or(Question::WordList { texts: String::new() });
+    let current = model.asked.clone().unwrap_or(Question::word_list(""));
+    let has_mentioning = !mentioning.0.is_empty();
     let tab = |tab: Tab| {
         let is_current = tab == Tab::of(&current);
         let model = model.clone();
@@ -157,7 +208,7 @@ pub fn Search(props: &Props) -> Html {
             let typed = typed();
             let again = again.clone().and_then(|current| with_words(current, &typed));
             let is_new = again.is_none();
-            match again.unwrap_or_else(|| tab.question(&model, &typed, &chosen)) {
+            match again.unwrap_or_else(|| tab.question(&model, &typed, &chosen, has_mentioning)) {
                 // The first text may have no hit.
                 Question::Read { text, phrase, .. } if is_new && !phrase.is_empty() => {
                     read_hit.emit(Start { texts: (*chosen).clone(), text, at: 0, phrase });
@@ -177,17 +228,21 @@ pub fn Search(props: &Props) -> Html {
         move |_: InputEvent| is_edited.set(true)
     };
     let all = model.number_of_texts();
+    // The filter reads no regular expressions.
+    let offered_search =
+        search_of(&current).filter(|search| !search.is_empty() && !is_regex && *search != mentioning.0);
     html! {
         <>
             <div class="search">
                 <form id="ask-word" role="search" onsubmit={submit}>
                     <input id="phrase" type="search" placeholder="e.g. sea, ship*, go|went" aria-label="A word or phrase, or several with commas"
-                        autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} onfocus={preload.reform(drop)} {oninput} />
+                        autocomplete="off" autocapitalize="off" spellcheck="false" required={!matches!(current, Question::Rows { .. })} ref={input} onfocus={preload.reform(drop)} {oninput} />
                     <button type="submit" class="link" hidden={!*is_edited}>{ "Search" }</button>
                 </form>
                 { options.clone() }
-                if all > 1 || !chosen.is_empty() {
-                    <FilterBar fields={model.fields_of_texts()} texts={model.texts()} {all} chosen={(**chosen).clone()} {remaining} on_choose={let chosen = chosen.setter(); move |texts| chosen.set(texts)} />
+                if all > 1 || !chosen.is_empty() || has_mentioning {
+                    <FilterBar fields={model.fields_of_texts()} texts={model.texts()} {all} chosen={(**chosen).clone()} {remaining}
+                        offered_search={offered_search.map(str::to_owned)} {on_mention} on_choose={let chosen = chosen.setter(); move |texts| chosen.set(texts)} />
                 }
             </div>
             <div class="tab-bar">
@@ -205,11 +260,10 @@ pub fn Search(props: &Props) -> Html {
 
 /// The question on show with what has been typed since, or `None` if the reader has to look for that.
 fn with_words(mut question: Question, typed: &str) -> Option<Question> {
-    let is_typed = |phrase: &str| typed == phrase || typed.split(',').any(|row| first_of(row) == phrase);
     match &mut question {
-        Question::Word { phrase, .. } if !is_typed(phrase) => first_of(typed).clone_into(phrase),
-        Question::Read { phrase, .. } if !is_typed(phrase) => return None,
-        Question::Trend { words, .. } => typed.clone_into(words),
+        Question::Word { phrase, texts, .. } if typed != phrase => return Some(concordance_of(typed, texts)),
+        Question::Read { phrase, .. } if typed != phrase && marking(typed) != *phrase => return None,
+        Question::Trend { words, .. } | Question::Rows { search: words, .. } => typed.clone_into(words),
         Question::Table { index, values, .. } if TABLES[*index].has_list() => {
             typed.clone_into(&mut values[0])
         }

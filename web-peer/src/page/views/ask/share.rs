@@ -1,10 +1,11 @@
 //! *Copy link*: the weakest link that shows the result. A manager saves what a view-only link could not ask for.
 
-use super::TABLES;
 use super::about::use_selection;
 use super::saved::{Answer, SavingLink};
+use super::{TABLES, has_length};
 use crate::page::browser::address;
 use crate::page::state::analysis::use_analysis;
+use crate::page::state::mentioning::use_mentioning;
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, Question};
 use crate::page::state::room;
@@ -34,7 +35,8 @@ pub fn Share(Props { model, question, mode, settings, answer }: &Props) -> Html 
     let addresses = use_addresses(model);
     let passes = use_passes(model, DAYS);
     let analysis = use_analysis();
-    let selection = use_selection(model, question.texts().unwrap_or_default());
+    let selection = use_selection(model, question.texts().unwrap_or_default(), "");
+    let mentioning = use_mentioning();
     let query = Some(question.query(*mode, settings)).filter(|query| query.len() <= api::PATH_BYTES_MAX);
     let (Some(address), Some(passes), Some(query)) = (addresses.first(), passes, query) else {
         return Html::default();
@@ -47,9 +49,12 @@ pub fn Share(Props { model, question, mode, settings, answer }: &Props) -> Html 
     }
     let is_of_room =
         mode.is_words() && model.cluster.as_ref().is_some_and(|view| view.word_rules == mode.current());
+    let has_phrases = query.split('&').any(|setting| setting.starts_with("length="));
     let reveals = !(is_of_room || matches!(mode.current(), Mode::Words | Mode::Unicode))
         || analysis.regex
         || analysis.lemmas.is_some()
+        || has_phrases && has_length(question)
+        || !mentioning.of(question).is_empty()
         || reveals_texts(model, question, selection.len())
         || selection.ids.as_ref().is_some_and(|texts| looks_into_pools(model, question, texts));
     let is_private = selection.ids.as_ref().is_some_and(|texts| has_private_texts(model, texts));
@@ -89,7 +94,8 @@ pub fn Share(Props { model, question, mode, settings, answer }: &Props) -> Html 
 fn looks_into_pools(model: &Model, question: &Question, texts: &Selected) -> bool {
     let is_pooled =
         |id| model.documents.get(id).is_some_and(|it| !stands_alone(it, model.identities.0.get(id)));
-    let is_of_all_words = matches!(question, Question::WordList { texts } if texts.is_empty());
+    let is_of_all_words =
+        matches!(question, Question::WordList { by, texts } if by.is_empty() && texts.is_empty());
     let is_live = is_of_all_words || matches!(question, Question::Shared { .. });
     !is_live && (!texts.tables.is_empty() || texts.singles.iter().any(is_pooled))
 }
@@ -103,9 +109,7 @@ fn has_private_texts(model: &Model, texts: &Selected) -> bool {
 /// Whether the relay refuses this answer to a view-only link.
 fn reveals_texts(model: &Model, question: &Question, selected: usize) -> bool {
     match question {
-        Question::Word { .. } | Question::Read { .. } | Question::Phrases { .. } | Question::Rows { .. } => {
-            true
-        }
+        Question::Word { .. } | Question::Read { .. } | Question::Rows { .. } => true,
         Question::Saved { .. } => true,
         Question::WordList { .. } | Question::Variety { .. } | Question::Shared { .. } => false,
         Question::Trend { words, by, .. } => selected == 1 || by == BY_PART || may_have_phrases(words),

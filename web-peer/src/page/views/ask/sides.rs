@@ -2,15 +2,17 @@
 
 use crate::page::state::controller::use_controller;
 use crate::page::state::fields::{Field, Fields, Value};
+use crate::page::state::mentioning::use_mentioning;
 use crate::page::state::model::Model;
 use crate::page::state::plays::PLAY;
-use crate::page::state::question::{BY_PART, BY_TEXT, Question};
+use crate::page::state::question::{ALL_TEXTS, BY_PART, BY_TEXT, Question};
 use crate::page::state::selection::Chosen;
 use crate::page::state::usefulness::has_groups;
 use crate::page::state::{sentences, word_lists};
 use crate::page::widgets::markup::{menu, value_in};
 use crate::page::widgets::word_list_file;
 use node::state_machine::{Document, JobKind, JobState};
+use questions::selection::equality;
 use std::cell::Cell;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -38,6 +40,7 @@ pub fn Sides(props: &Props) -> Html {
     let here = use_node_ref();
     let there = use_node_ref();
     let controller = use_controller();
+    let mentioning = use_mentioning();
     let Props { model, texts, fields, a, b, .. } = props;
     let submit = props.on_ask.reform({
         let menus = [here.clone(), there.clone()];
@@ -48,8 +51,10 @@ pub fn Sides(props: &Props) -> Html {
     });
     let is_counted =
         |kind: JobKind, state: &JobState| kind == JobKind::Words && matches!(state, JobState::Done(_));
-    let counts =
-        model.jobs.values().filter(|job| job.documents.len() > 1 && is_counted(job.kind, &job.state));
+    let counts = model
+        .jobs
+        .values()
+        .filter(|job| job.documents.len() > 1 && job.is_whole() && is_counted(job.kind, &job.state));
     // A class leaves a count behind for each text that arrived.
     let is_class = model.is_class();
     let counts = counts
@@ -58,7 +63,8 @@ pub fn Sides(props: &Props) -> Html {
 
     let groups: Vec<_> = fields.iter().map(|field| (field, groups_of(field))).collect();
     let options = |chosen: &str| {
-        let is_offered = Cell::new(chosen.is_empty() || word_lists::name_of(model, chosen).is_some());
+        let is_offered =
+            Cell::new(["", ALL_TEXTS].contains(&chosen) || word_lists::name_of(model, chosen).is_some());
         let option = |id: String, name: String| {
             let selected = id == chosen;
             is_offered.set(is_offered.get() || selected);
@@ -121,7 +127,12 @@ pub fn Sides(props: &Props) -> Html {
             <div class="choices">
                 { kinds(texts, fields, "", single, &props.on_ask) }
                 <span class="pair" onchange={submit}>
-                    <select id="typical" hidden={!has_several} aria-label="The texts to examine" ~value={a.clone()} ref={here}>{ options(a) }</select>
+                    <select id="typical" hidden={!has_several} aria-label="The texts to examine" ~value={a.clone()} ref={here}>
+                        if !mentioning.0.is_empty() {
+                            <option value={ALL_TEXTS} selected={a == ALL_TEXTS}>{ sentences::mentioning(&mentioning.0) }</option>
+                        }
+                        { options(a) }
+                    </select>
                     <label for="beside">{ "against" }</label>
                     <select key={model.word_lists.len()} id="beside" ~value={b.clone()} ref={there}>
                         <option value="" selected={b.is_empty()}>{ if has_several { "the other texts" } else { "choose a list" } }</option>
@@ -146,6 +157,31 @@ fn groups_of(field: &Field) -> Vec<Value> {
         .collect()
 }
 
+/// The ways to divide texts into groups by their fields: each as a parameter, and with its name in lower case.
+pub fn groups_of_fields(fields: &[Field]) -> Vec<[String; 2]> {
+    let makes_groups = |field: &&Field| {
+        let has_categories = field.is_time() || field.spans.is_empty() && has_groups(field);
+        !field.is_table() && (field.dates.is_some() || field.values.len() > 1 && has_categories)
+    };
+    let groupings = fields.iter().filter(makes_groups).flat_map(Field::groupings);
+    groupings.map(|[by, name]| [by, name.to_lowercase()]).collect()
+}
+
+/// What one group is called, as in "each month".
+pub fn group_noun(by: &str) -> String {
+    match by {
+        BY_PART => "part".to_owned(),
+        BY_TEXT => "text".to_owned(),
+        field => field.rsplit(':').next().unwrap_or(field).to_lowercase(),
+    }
+}
+
+/// The condition for the texts of one group. `by` may have a period, as in `date:month`.
+pub fn condition_of_group(fields: &[Field], by: &str, value: &str) -> String {
+    let has_period = fields.iter().all(|field| field.name != by);
+    equality(by.rsplit_once(':').filter(|_| has_period).map_or(by, |(field, _)| field), &[value])
+}
+
 /// The menu that switches between two sides and the keywords of each part, text or value.
 pub fn kinds(
     texts: &[Rc<Document>],
@@ -161,16 +197,8 @@ pub fn kinds(
         [BY_TEXT, "each text"],
     ]
     .map(|it| it.map(String::from));
-    let mut fields_of_groups = Vec::new();
-    for field in fields.iter().filter(|field| !field.is_table()) {
-        if field.dates.is_some()
-            || field.values.len() > 1 && (field.is_time() || field.spans.is_empty() && has_groups(field))
-        {
-            fields_of_groups.extend(
-                field.groupings().into_iter().map(|[by, name]| [by, format!("each {}", name.to_lowercase())]),
-            );
-        }
-    }
+    let fields_of_groups =
+        groups_of_fields(fields).into_iter().map(|[by, name]| [by, format!("each {name}")]);
     let options = usual
         .into_iter()
         .take(if has_several { 3 } else { texts.len() + 1 })

@@ -3,6 +3,7 @@
 use super::concordance::Concordance;
 use super::counted::use_counted;
 use super::figures::{forms, without};
+use super::sides::condition_of_group;
 use super::{centre, changes, date_order, tabular};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, plural, rate, sentence, shorten};
@@ -19,17 +20,15 @@ use crate::page::state::question::{BY_PART, BY_TEXT, Question};
 use crate::page::state::request::{Found, given, use_ask, use_options, use_options_by_part};
 use crate::page::state::rows::Selected;
 use crate::page::state::selection::Chosen;
-use crate::page::widgets::analysis_form::Division;
+use crate::page::widgets::analysis_form::{Division, Length};
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{menu, quoting};
 use crate::page::widgets::settings::settings;
-use base::limits;
 use measures::per_million;
 use questions::changes::Changes;
 use questions::fields::{FieldName, Scale, positions};
 use questions::mentions::{self, Mentions};
 use questions::parts::FRONT_MATTER;
-use questions::selection::equality;
 use questions::trend::{self, TrendPoint, TrendTable};
 use questions::{Analysis, Answered};
 use std::collections::BTreeSet;
@@ -94,9 +93,9 @@ pub fn axes(model: &Model, [by, group]: [&str; 2], texts: &str, selected: Option
         let count = values.iter().map(|(_, texts)| texts).sum::<usize>();
         Some(dates.timeline(&field.name, &values, count.min(selected.map_or(usize::MAX, |it| it.len()))))
     };
-    let first_grouping = || {
-        fields.iter().find(|field| !field.groupings().is_empty()).filter(|_| has_many_rows(model, selected))
-    };
+    // By text, a table would be one bar.
+    let has_rows = selected.map_or_else(|| model.rows(), |selected| selected.rows()) > 0;
+    let first_grouping = || fields.iter().find(|field| has_rows && !field.groupings().is_empty());
     let is_default = by.is_empty() && group.is_empty();
     let by = match by {
         "" => timeline(&fields, model.number_of_texts())
@@ -107,11 +106,6 @@ pub fn axes(model: &Model, [by, group]: [&str; 2], texts: &str, selected: Option
     let by = by.unwrap_or_else(|| BY_TEXT.to_owned());
     let group = if is_default && plays::mixes_acts(&fields, &by, &chosen) { PLAY } else { group };
     [by.as_str(), if group == by { "" } else { group }].map(String::from)
-}
-
-/// Whether they are too many for a bar each.
-fn has_many_rows(model: &Model, selected: Option<&Ids>) -> bool {
-    selected.map_or_else(|| model.rows(), |selected| selected.rows()) > limits::SHOWN_ROWS_MAX
 }
 
 /// Whether the share of texts is drawn. Unless the user has chosen, it is for short texts that are grouped by a field.
@@ -160,8 +154,7 @@ pub fn Trend(props: &Props) -> Html {
         if is_share { options.ask(&Mentions::new(question.clone())).into() } else { options.ask(&question) }
     };
     let path = query().into_path();
-    let is_too_fine = by.is_empty() && has_many_rows(model, selected.as_ref());
-    let answer = use_ask(given(words).filter(|_| !is_waiting && !is_too_fine).map(|_| query()));
+    let answer = use_ask(given(words).filter(|_| !is_waiting).map(|_| query()));
     let counted = use_counted(answer.as_deref().and_then(|answer| answer.as_ref().ok()), texts);
 
     let drawn = use_memo(answer.clone(), |answer| {
@@ -244,14 +237,9 @@ pub fn Trend(props: &Props) -> Html {
                 }
             </>
         },
-        (_, Some(Ok(found))) if words.is_empty() => {
-            html! { <><h2 class="asked">{ &found.answer.headline }{ among.clone() }</h2><p class="hint">{ HINT }</p></> }
-        }
+        (_, Some(Ok(_))) if words.is_empty() => html! { <p class="hint">{ HINT }</p> },
         (_, Some(Err(why))) => {
             html! { <><p class="hint">{ HINT }</p><p class="quiet">{ format!("The words that change are not shown: {why}.") }</p></> }
-        }
-        _ if is_too_fine => {
-            html! { <p class="hint">{ "There are too many rows for a bar each. Choose a field below, or select fewer rows." }</p> }
         }
         _ => without(answer.as_deref()),
     };
@@ -261,9 +249,16 @@ pub fn Trend(props: &Props) -> Html {
         && (!words.is_empty() || has_changes && changes.is_none());
     html! {
         <div id="trend">
-            if let Some(last) = last.borrow().as_ref().filter(|_| chart.is_some() || is_awaited) {
-                <h2 class={classes!("asked", chart.is_none().then_some("stale"))}>{ quoting(&last.title) }{ among.clone() }</h2>
-            }
+            <div class="title">
+                if let Some(last) = last.borrow().as_ref().filter(|_| chart.is_some() || is_awaited) {
+                    <h2 class={classes!("asked", chart.is_none().then_some("stale"))}>{ quoting(&last.title) }{ among.clone() }</h2>
+                } else if let Some(changed) = changed.filter(|_| words.is_empty()) {
+                    <h2 class="asked">{ &changed.headline }{ among.clone() }</h2>
+                }
+                if has_changes {
+                    <Length />
+                }
+            </div>
             <div class={is_awaited.then_some("first")}>{ first }</div>
             { props.remarks.clone() }
             { settings(&settings_in_words(by, group, is_divided, is_share), controls) }
@@ -440,7 +435,7 @@ fn passages(
     }
 }
 
-/// The selection of a point's texts. A table stands for its rows where they are many, so conditions have to select those.
+/// The selection of a point's texts. A table stands for its rows, so conditions have to select those.
 fn texts_of(
     Props { model, texts, fields, .. }: &Props,
     table: &TrendTable,
@@ -448,14 +443,12 @@ fn texts_of(
 ) -> Option<String> {
     let is_table =
         |id: &String| id.parse().is_ok_and(|id| model.table_of(id).is_some_and(|table| table.id == id));
-    if !point.documents.iter().any(is_table) {
+    let has_whole_tables = table.by.is_none() && table.group.is_none() && texts.is_empty();
+    if has_whole_tables || !point.documents.iter().any(is_table) {
         return Some(point.documents.join(","));
     }
 
-    let condition = |by: &str, value: &str| {
-        let has_period = fields.iter().all(|field| field.name != by);
-        equality(by.rsplit_once(':').filter(|_| has_period).map_or(by, |(field, _)| field), &[value])
-    };
+    let condition = |by: &str, value: &str| condition_of_group(fields, by, value);
     let mut conditions = vec![condition(table.by.as_ref()?, &table.steps[point.step])];
     conditions.extend(
         table.group.as_ref().zip(table.groups.get(point.group)).map(|(by, value)| condition(by, value)),

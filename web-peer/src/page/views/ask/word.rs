@@ -1,4 +1,4 @@
-//! The overview of a word or phrase: frequency, dispersion, concordance and collocates.
+//! The overview of a search: frequency, dispersion, concordance and collocates.
 
 use super::collocates::Collocates;
 use super::concordance::Concordance;
@@ -6,15 +6,18 @@ use super::dispersion::Dispersion;
 use super::figures::{forms, without};
 use super::grouped::Grouped;
 use super::literally;
+use super::tabs::entries_of;
 use crate::page::browser::address;
 use crate::page::browser::format::{count, rate};
 use crate::page::browser::http::use_answer;
 use crate::page::state::hidden_words::Hidden;
 use crate::page::state::model::Model;
-use crate::page::state::request::{use_ask, use_options};
+use crate::page::state::request::{Options, use_ask, use_options};
 use crate::page::state::rows::Selected;
 use crate::page::state::sentences;
 use crate::page::state::top_words::{WordList, listing};
+use crate::page::state::word_uses::use_frequencies;
+use crate::page::widgets::markup::menu;
 use measures::per_million;
 use node::state_machine::{JobKind, JobState};
 use questions::dispersion::{self, SpreadList};
@@ -29,6 +32,8 @@ const RANK_MAX: u64 = 1000;
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub phrase: String,
+    /// Whether `phrase` has several searches, separated by commas.
+    pub is_list: bool,
     /// The field to group by, or empty.
     pub by: String,
     pub texts: String,
@@ -41,8 +46,17 @@ pub struct Props {
 
 #[component]
 pub fn Word(props: &Props) -> Html {
-    let Props { model, phrase, by, texts, among, remarks, on_by, on_word } = props;
-    let options = use_options(texts).with_matches();
+    let Props { model, phrase: search, is_list, by, texts, among, remarks, on_by, on_word } = props;
+    // The concordance has the hits of a whole list. Dispersion and collocates are those of one entry.
+    let entries = if *is_list { entries_of(search) } else { Vec::new() };
+    let chosen = use_state(String::new);
+    let entry = entries.iter().find(|(name, _)| *name == *chosen).or(entries.first());
+    let phrase = &entry.map_or_else(|| search.clone(), |(_, pattern)| (*pattern).to_owned());
+    let has_several = entries.len() > 1;
+
+    let options = use_options(texts);
+    let hits_of_entries = use_hits_of_entries(has_several.then_some(search), &options);
+    let options = options.with_matches();
     let answer = use_ask(Some(options.ask(&dispersion::Dispersion { phrase: phrase.clone(), by: None })));
 
     let found = answer.as_deref().and_then(|answer| answer.as_ref().ok());
@@ -62,20 +76,27 @@ pub fn Word(props: &Props) -> Html {
         // The answer's warning explains it.
         ""
     };
+    let figures = spread.map_or_else(|| without(answer.as_deref()), |spread| headline(spread, rank));
     html! {
         <div id="word">
-            <h2 class="asked">{ "“" }<bdi>{ phrase.clone() }</bdi>{ "”" }{ among.clone() }</h2>
-            <div class="headline">{ spread.map_or_else(|| without(answer.as_deref()), |spread| headline(spread, rank)) }</div>
+            <h2 class="asked">{ "“" }<bdi>{ search.clone() }</bdi>{ "”" }{ among.clone() }</h2>
+            <div class="headline">{ if has_several { hits_of_entries } else { figures.clone() } }</div>
             { found.map(forms) }
-            if spread.is_some_and(|spread| spread.hits == 0) {
+            if !has_several && spread.is_some_and(|spread| spread.hits == 0) {
                 <p>{ format!("No hits in these texts.{hint}") }</p>
             } else if address::hides_texts() {
                 <p class="quiet">{ sentences::NO_LINES }</p>
-            } else if answer.is_none() || spread.is_some() {
+            } else if has_several || answer.is_none() || spread.is_some() {
                 // The first lines arrive long before all hits are counted.
-                <Concordance model={model.clone()} phrase={phrase.clone()} texts={texts.clone()} />
+                <Concordance model={model.clone()} phrase={search.clone()} is_list={*is_list} texts={texts.clone()} />
             }
             { remarks.clone() }
+            if let Some((name, _)) = entry.filter(|_| has_several) {
+                <div id="entry">
+                    { menu("entry-shown", "Figures for", entries.iter().map(|(name, _)| [*name; 2].map(String::from)).collect(), name, (move |name| chosen.set(name)).into()) }
+                    <div class="headline">{ figures }</div>
+                </div>
+            }
             if let Some(answer) = answer.clone().filter(|_| spread.is_some_and(|spread| spread.hits > 0)) {
                 <div class="charts">
                     <Dispersion model={model.clone()} phrase={phrase.clone()} answer={answer.clone()} />
@@ -89,6 +110,20 @@ pub fn Word(props: &Props) -> Html {
             }
         </div>
     }
+}
+
+/// The number of hits of each entry in a `list`.
+#[hook]
+fn use_hits_of_entries(list: Option<&String>, options: &Options) -> Html {
+    let mut options = options.clone();
+    options.analysis.names = true;
+    let found = use_frequencies(list.into_iter().cloned().collect(), &options);
+    let Some(Ok(found)) = found.as_deref() else { return Html::default() };
+
+    let figures = found.answer.rows.iter().map(|row| {
+        html! { <div><dt><bdi>{ &row.word }</bdi></dt><dd>{ count(row.hits.iter().sum()) }</dd></div> }
+    });
+    html! { <dl class="totals" id="entries">{ for figures }</dl> }
 }
 
 /// How often, in a few figures.

@@ -157,6 +157,7 @@ fn command(model: &Model, logged: &Command) -> String {
         Command::SubmitJob { documents, .. } | Command::SubmitJobOf { documents, .. } => {
             format!("Start counting {}", texts(documents.len()))
         }
+        Command::SubmitJobOnRows { .. } => "Start counting some rows".to_owned(),
         Command::FinishJob { .. } => "Finish a count".to_owned(),
         Command::CancelJob { .. } => "Cancel a count".to_owned(),
         Command::FailJob { .. } => "A count failed".to_owned(),

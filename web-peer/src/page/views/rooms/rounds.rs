@@ -164,7 +164,7 @@ fn Round(RoundProps { model, origin, round, revision, work, on_back }: &RoundPro
         let field = fields.iter().find(|field| field.name.eq_ignore_ascii_case(ROUND_FIELD));
         let texts =
             field.and_then(|field| field.value(&value)).map(|value| value.written()).unwrap_or_default();
-        controller.open(Some(Question::WordList { texts }));
+        controller.open(Some(Question::word_list(&texts)));
         let dialog = event.target_unchecked_into::<Element>().closest("dialog").ok().flatten();
         dialog.inspect(|dialog| wasm_bindgen::JsCast::unchecked_ref::<HtmlDialogElement>(dialog).close());
     };

@@ -38,7 +38,7 @@ pub fn Example() -> Html {
         html! { <li><button {id} class="link" disabled={*is_opening} onclick={open}>{ title }</button>{ teaser }</li> }
     };
     let [texts, by] = [String::new(), String::new()];
-    let word = Question::Word { phrase: "light".to_owned(), by, texts: texts.clone() };
+    let word = Question::Word { phrase: "light".to_owned(), is_list: false, by, texts: texts.clone() };
     let trend = Question::Trend {
         is_share: None,
         words: "sail, steam, herring".to_owned(),

@@ -6,9 +6,8 @@ use crate::page::browser::format::plural;
 use crate::page::state::folder::Folder;
 use crate::page::state::model::ModelProps;
 use crate::page::state::own_answers::use_own_answers;
-use crate::page::state::request::HasTables;
 use crate::page::state::rows::use_summary_of_room;
-use crate::page::state::{analysis, hidden_words, sentences};
+use crate::page::state::{analysis, hidden_words, mentioning, sentences};
 use crate::page::views::ask::Ask;
 use crate::page::widgets::delay::Later;
 use yew::prelude::*;
@@ -61,9 +60,9 @@ pub fn Explorer(props: &ModelProps) -> Html {
                 }
                 <tables::Incomplete model={model.clone()} />
                 <hidden_words::Provider model={model.clone()}>
-                    <ContextProvider<HasTables> context={HasTables(model.has_tables())}>
+                    <mentioning::Provider>
                         <analysis::Provider><Later><Ask model={model.clone()} /></Later></analysis::Provider>
-                    </ContextProvider<HasTables>>
+                    </mentioning::Provider>
                 </hidden_words::Provider>
             </div>
         </div>

@@ -25,6 +25,8 @@ pub struct Props {
     pub on_word: Callback<String>,
     /// Asks for the words of all texts.
     pub on_all: Callback<MouseEvent>,
+    /// The menus that lead from a count to other word lists of its texts.
+    pub menus: Html,
 }
 
 #[component]
@@ -51,7 +53,9 @@ pub fn Jobs(props: &Props) -> Html {
     html! {
         <>
             if let Some(shown) = shown {
-                <JobCard model={model.clone()} job={shown.clone()} on_word={&props.on_word}>{ all.unwrap_or_default() }</JobCard>
+                <JobCard model={model.clone()} job={shown.clone()} on_word={&props.on_word}>{ all }{ props.menus.clone() }</JobCard>
+            } else if model.lacks_count() {
+                <p class="quiet" role="status">{ "The word list appears once the texts have stopped changing …" }</p>
             } else {
                 <p>{ all }</p>
             }

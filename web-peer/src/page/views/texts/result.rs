@@ -7,7 +7,7 @@ use crate::page::state::controller::use_controller;
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::hidden_words::{Hidden, use_hidden};
 use crate::page::state::sentences;
-use crate::page::state::top_words::{Top, WordCount, use_top};
+use crate::page::state::top_words::{WordCount, use_top};
 use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::delay::Later;
 use crate::page::widgets::export;
@@ -162,7 +162,7 @@ fn MostFrequent(props: &TableProps) -> Html {
     let words = match top.filter(|_| !waits) {
         None => html! { <p class="quiet">{ "Searching …" }</p> },
         Some(Err(reason)) => warning(&reason),
-        Some(Ok(Top { bars, .. })) => {
+        Some(Ok(bars)) => {
             let total = props.result.summary.totals.total;
             let entry = |bar: WordCount| Entry {
                 figures: vec![rate(per_million(bar.value, total))],
@@ -177,6 +177,7 @@ fn MostFrequent(props: &TableProps) -> Html {
             let offer = export::table(&format!("the first {} words", bars.len()), sheet);
             let list = ranking.view(
                 &(props.name.clone() + &sentences::starting(&prefix, true)),
+                props.job.kind.sequence().is_some(),
                 Some(&props.job),
                 &["Per million"],
                 &bars.into_iter().map(entry).collect::<Vec<_>>(),

@@ -68,12 +68,12 @@ pub fn TableEntry(Props { model, table }: &Props) -> Html {
     let notes = incomplete.map(sentences::incomplete).chain(notes.cloned());
     html! {
         <>
-            <button class="name" translate="no" disabled={address::hides_texts()} onclick={act(|it, model, table| it.open(Some(Question::Rows { texts: selection(model, table) })))}>{ &title }</button>
+            <button class="name" translate="no" disabled={address::hides_texts()} onclick={act(|it, model, table| it.open(Some(Question::Rows { search: String::new(), texts: selection(model, table) })))}>{ &title }</button>
             <p class="quiet">{ size }<bdi>{ column }</bdi></p>
             { for notes.map(|note| html! { <p class="quiet note">{ note }</p> }) }
             <span class="actions">
                 <button class="link" aria-label={format!("Words of {title}")}
-                    onclick={act(|it, model, table| it.open(Some(Question::WordList { texts: selection(model, table) })))}>{ "Words" }</button>
+                    onclick={act(|it, model, table| it.open(Some(Question::word_list(&selection(model, table)))))}>{ "Words" }</button>
                 if !address::only_watches() && may_change(model, last, address::permission()) && model.importing.is_none() {
                     <button class="link delete" aria-label={format!("Delete {title}")} onclick={act(delete)}>{ "Delete" }</button>
                 }

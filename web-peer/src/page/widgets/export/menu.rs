@@ -1,6 +1,7 @@
 //! The downloads in the menu *Share*. Each table and chart on the page has a row there.
 
 use super::offers::{Offer, Offered, Quotation, use_offers};
+use super::pages::{Pages, csv_of};
 use super::picture::{png_of, svg_of};
 use crate::page::browser::address::{RoomAddress, is_for_manager};
 use crate::page::browser::format::{capitalised, shorten};
@@ -61,7 +62,7 @@ pub fn Menu(about: &About) -> Html {
             <ContextProvider<About> context={about.clone()}>
                 <ul>
                     { for rows }
-                    { about.texts.clone().map(|sheet| html! { <li key="texts"><TableRow name="list of its texts" {sheet} /></li> }) }
+                    { about.texts.clone().map(|sheet| html! { <li key="texts"><TableRow name="list of its texts" source={Source::Shown(sheet)} /></li> }) }
                 </ul>
             </ContextProvider<About>>
             if is_for_manager() {
@@ -81,13 +82,18 @@ pub fn noted_table(name: &str, note: &str, sheet: Sheet<'_>) -> Html {
     let sheet = OwnedSheet::from(sheet);
     let sheet = Callback::from(move |()| sheet.clone());
     let kept = Offered::Table { name: name.to_owned(), sheet: sheet.clone() };
-    html! { <Offer {kept}><TableRow name={name.to_owned()} note={note.to_owned()} {sheet} /></Offer> }
+    html! { <Offer {kept}><TableRow name={name.to_owned()} note={note.to_owned()} source={Source::Shown(sheet)} /></Offer> }
 }
 
-/// Like [`table`], for one that quotes texts. It is built on demand, and a saved answer keeps only where the hits are.
-pub fn quoting_table(name: &str, hits: Vec<Quotation>, sheet: impl Fn() -> OwnedSheet + 'static) -> Html {
+/// Offers all pages of an answer, which are fetched on demand. They hide no word, and a saved answer does not keep them.
+pub fn whole_table(name: &str, pages: Pages) -> Html {
+    html! { <Offer><TableRow name={name.to_owned()} source={Source::Pages(pages)} /></Offer> }
+}
+
+/// Like [`whole_table`], for one that quotes texts. A saved answer keeps only where the `hits` on show are.
+pub fn quoting_table(name: &str, hits: Vec<Quotation>, pages: Pages) -> Html {
     let kept = Offered::Quotations(hits.into());
-    html! { <Offer {kept}><TableRow name={name.to_owned()} sheet={Callback::from(move |()| sheet())} /></Offer> }
+    html! { <Offer {kept}><TableRow name={name.to_owned()} source={Source::Pages(pages)} /></Offer> }
 }
 
 /// Offers a table that the caller saves.
@@ -106,32 +112,57 @@ pub fn picture(name: &str, title: &str, caption: &str, chart: Html) -> Html {
     html! { <Offer {kept}><PictureRow key={title.clone()} {name} title={title.clone()} {caption} {chart} /></Offer> }
 }
 
+/// Where the rows of a table come from.
+#[derive(Clone, PartialEq)]
+enum Source {
+    Shown(Callback<(), OwnedSheet>),
+    Pages(Pages),
+}
+
+impl Source {
+    /// A CSV file, or else a workbook with these `facts`.
+    async fn file(self, format: Format, mut facts: Vec<[String; 2]>) -> Result<Blob, JsValue> {
+        match (self, format == Format::Csv) {
+            (Source::Shown(sheet), true) => typed_blob(&csv_of(&sheet.emit(()).take())?, "text/csv"),
+            (Source::Shown(sheet), false) => workbook_of(sheet.emit(()), facts).await,
+            (Source::Pages(pages), true) => pages.csv().await,
+            (Source::Pages(pages), false) => {
+                facts.retain(|[label, _]| !label.starts_with("hidden"));
+                workbook_of(pages.sheet().await?, facts).await
+            }
+        }
+    }
+}
+
 #[derive(PartialEq, Properties)]
 struct TableProps {
     name: String,
     #[prop_or_default]
     note: String,
-    sheet: Callback<(), OwnedSheet>,
+    source: Source,
 }
 
 #[component]
-fn TableRow(TableProps { name, note, sheet }: &TableProps) -> Html {
+fn TableRow(TableProps { name, note, source }: &TableProps) -> Html {
+    let controller = use_controller();
     let about = use_context::<About>().unwrap_or_default();
     let offer = |label, format: Format| {
-        let file = about.file_name(name, format.extension());
-        let sheet = sheet.clone();
+        let file_name = about.file_name(name, format.extension());
+        let controller = controller.clone();
+        let source = source.clone();
         let facts = [&[["table".to_owned(), format!("{name}. {note}")]], &about.facts[..]].concat();
-        button(
-            label,
-            name,
-            Callback::from(move |button| {
-                let sheet = sheet.emit(());
-                let facts = facts.clone();
-                download(button, file.clone(), async move {
-                    if format == Format::Csv { csv_of(sheet) } else { workbook_of(sheet, facts).await }
-                });
-            }),
-        )
+        let save = move |button| {
+            let controller = controller.clone();
+            let file = source.clone().file(format, facts.clone());
+            download(button, file_name.clone(), async move {
+                let file = file.await;
+                if let Some(why) = file.as_ref().err().and_then(JsValue::as_string) {
+                    controller.report(format!("The table is not saved: {why}."));
+                }
+                file
+            });
+        };
+        button(label, name, save.into())
     };
     html! { <><span>{ capitalised(name) }</span>{ offer("Excel", Format::Workbook) }{ offer("CSV", Format::Csv) }</> }
 }
@@ -195,12 +226,6 @@ fn download(button: Element, name: String, file: impl Future<Output = Result<Blo
         let file = file.await.inspect(|file| save(&name, file));
         _ = button.set_attribute("data-state", if file.is_ok() { "saved" } else { "failed" });
     });
-}
-
-fn csv_of(mut sheet: OwnedSheet) -> Result<Blob, JsValue> {
-    let mut csv = Vec::new();
-    sheet.take().write_csv(&mut csv).map_err(|error| error.to_string())?;
-    typed_blob(&csv, "text/csv")
 }
 
 /// The workbook writer is large, so it is in the worker for files.

@@ -2,7 +2,7 @@
 
 use web_sys::UrlSearchParams;
 
-const COMMANDS: [&str; 12] = [
+const COMMANDS: [&str; 11] = [
     "changes",
     "collocates",
     "compare",
@@ -11,7 +11,6 @@ const COMMANDS: [&str; 12] = [
     "frequencies",
     "keywords",
     "mentions",
-    "ngrams",
     "trend",
     "variety",
     "words",
@@ -20,7 +19,7 @@ const COMMANDS: [&str; 12] = [
 const POSITIONAL: [&str; 5] = ["a", "b", "words", "word", "phrase"];
 
 /// They change only how the page shows an answer.
-const PAGES_OWN: [&str; 5] = ["labels", "tables", "matches", "names", "cursor"];
+const PAGES_OWN: [&str; 4] = ["labels", "matches", "names", "cursor"];
 
 /// The options that a command reads from a file, and what the file has.
 const FILES: [[&str; 3]; 3] = [
@@ -36,16 +35,20 @@ pub fn command(path: &str, room: &str) -> Option<String> {
         return None;
     }
 
+    // A command's limit applies to each group, where a request has a limit for its page and `top` for each group.
+    let is_grouped_list = route == "words" && query.contains("&top=");
+
     let mut values = Vec::new();
     let mut options = Vec::new();
     let mut files = Vec::new();
     for pair in query.split('&') {
         let name = pair.split('=').next()?;
         let value = UrlSearchParams::new_with_str(pair).ok()?.get(name).unwrap_or_default();
-        let option = format!("--{}", name.replace('_', "-"));
-        if value.is_empty() || PAGES_OWN.contains(&name) {
+        if value.is_empty() || PAGES_OWN.contains(&name) || is_grouped_list && name == "limit" {
             continue;
         }
+        let name = if is_grouped_list && name == "top" { "limit" } else { name };
+        let option = format!("--{}", name.replace('_', "-"));
         if POSITIONAL.contains(&name) {
             values.push(value);
         } else if let Some([_, file, content]) = FILES.iter().find(|[known, ..]| *known == name) {
@@ -69,7 +72,7 @@ pub fn command(path: &str, room: &str) -> Option<String> {
 }
 
 fn is_flag(name: &str) -> bool {
-    ["regex", "keep_negations", "exclusive", "counts"].contains(&name)
+    ["regex", "keep_negations", "exclusive", "counts", "by_text", "any"].contains(&name)
 }
 
 fn quoted(text: &str) -> String {

@@ -36,6 +36,8 @@ pub struct Props {
     pub query: String,
     pub selection: String,
     pub selected: Option<Ids>,
+    /// The number of those that the answer is about.
+    pub texts: usize,
     pub citation: String,
     pub requests: Vec<String>,
     pub fingerprints: Vec<String>,
@@ -150,7 +152,7 @@ pub(super) fn summary(props: &Props, title: String) -> Summary {
         by: props.model.me.as_ref().map(|me| me.name.clone()).unwrap_or_default(),
         query: props.query.clone(),
         selection: props.selection.clone(),
-        texts: selected.len(),
+        texts: props.texts,
         fingerprint: outdated.unwrap_or(current),
         is_shared: false,
     }

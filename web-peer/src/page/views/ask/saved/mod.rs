@@ -169,7 +169,7 @@ fn Opened(OpenedProps { model, saved, is_latest, delete }: &OpenedProps) -> Html
     let summary = &saved.summary;
     let is_open = use_state(|| *is_latest);
 
-    let now = use_selected(model, &summary.selection, model.texts_changed);
+    let now = use_selected(model, &summary.selection, "", model.texts_changed);
     let is_same = use_memo((now.clone(), model.texts_changed), |(now, _)| {
         Some(fingerprint(model, now.as_ref().filter(|_| model.is_loaded)?) == summary.fingerprint)
     });
@@ -219,7 +219,7 @@ fn Content(ContentProps { model, saved, now }: &ContentProps) -> Html {
         let bytes = model.documents.get(text).map(|it| it.bytes).or(model.table_of(*text).map(|_| 0))?;
         Some(html! {
             <li key={format!("{text} {}", hit.start)}>
-                <Excerpt text={*text} {bytes} {shown} marked={hit.start..hit.end.max(hit.start)} />
+                <Excerpt text={*text} {bytes} {shown} marked={vec![hit.clone()]} />
                 <small><bdi>{ model.document_name(*text) }</bdi></small>
             </li>
         })

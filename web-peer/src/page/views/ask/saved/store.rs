@@ -2,7 +2,7 @@
 
 use crate::page::browser::address::is_for_manager;
 use crate::page::browser::saving::blob_of;
-use crate::page::state::controller::{Controller, describe};
+use crate::page::state::controller::{Controller, deleting, describe};
 use crate::page::widgets::export::Quotation;
 use base::ids::DocumentId;
 use base::limits::SAVED_ANSWER_TEXTS_MAX;
@@ -119,6 +119,5 @@ pub async fn save(controller: &Controller, id: DocumentId, saved: &Saved) -> Res
 }
 
 pub async fn delete(controller: &Controller, id: DocumentId) -> Result<(), String> {
-    let request = Request::DeleteTexts { ids: vec![id], rows: Vec::new(), keeps_results: false };
-    ask(controller, request).await.map(drop)
+    ask(controller, deleting(vec![id])).await.map(drop)
 }
