@@ -77,6 +77,7 @@ pub struct End {
     pub link: u64,
     pub peer: RelayId,
     pub connection: ConnectionId,
+    pub has_dialled: bool,
     /// When the last message from this end arrives. A link keeps their order.
     pub busy_until: Time,
 }
@@ -138,7 +139,7 @@ impl Link<Message> for RelayLink {
         self.outputs.push(Output::ToRelay { from: self.from, to: self.to, link: self.link, message })
     }
 
-    /// A broker cuts only links that are slow or duplicates, and neither is simulated.
+    /// A broker cuts only links that are slow, which none is, or that the world has replaced already.
     fn cut(&self, _: Refusal) {}
 }
 

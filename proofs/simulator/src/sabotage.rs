@@ -2,6 +2,7 @@
 
 use crate::kept::ERASURE;
 use crate::stores;
+use crate::world::lost_frame::LOSS_IS_UNNOTICED;
 use crate::world::mesh::SHARED_VOTES;
 use crate::world::steady_use::{MEMBER_LAGS, QUESTIONS_WAIT, STATE_GROWS};
 use node::NodeConfig;
@@ -134,6 +135,7 @@ const ALL: &[Sabotage] = &[
     broken("deletes-one-by-one", Rule::Tables(node::Mutation::DeletesOneByOne, DELETED_OTHERWISE), 50),
     broken("erasure-loops-snapshots", Rule::Pacing(Mutation::CompactionIgnoresFollowers), 5),
     broken("slow-member-is-flooded", Rule::Pacing(Mutation::SendsAgainAtOnce), 5),
+    broken("losses-are-untold", Rule::Broker(broker::Mutation::LossesAreUntold), 20),
     broken("old-counts-stay", Rule::Progress(node::Mutation::OldCountsStay, STATE_GROWS), 5),
     broken("stalled-disks-are-used", Rule::Progress(node::Mutation::StalledDisksAreUsed, QUESTIONS_WAIT), 10),
 ];
@@ -224,7 +226,10 @@ impl Sabotage {
     }
 
     pub fn needs_slow_run(self) -> bool {
-        matches!(self.rule, Rule::Pacing(..) | Rule::Progress(..))
+        matches!(
+            self.rule,
+            Rule::Pacing(..) | Rule::Progress(..) | Rule::Broker(broker::Mutation::LossesAreUntold)
+        )
     }
 
     pub(crate) fn needs_script(self) -> bool {
@@ -280,6 +285,7 @@ impl Sabotage {
                 broker::Mutation::AdoptsAnySuccessor => {
                     matches!(violation, Violation::RoomLost { .. })
                 }
+                broker::Mutation::LossesAreUntold => is_too_slow(LOSS_IS_UNNOTICED),
                 broker::Mutation::DeletesAlone => is_of_room(RoomViolation::DeletedAlone),
                 broker::Mutation::TrustsOtherCluster => is_of_room(RoomViolation::Destroyed),
                 broker::Mutation::SleepersAreLost => is_of_room(RoomViolation::Taken),

@@ -39,6 +39,7 @@ mod inheriting;
 mod inject;
 mod keeping;
 mod lifecycle;
+pub(crate) mod lost_frame;
 pub(crate) mod mesh;
 mod old_log;
 mod operating;
@@ -579,6 +580,9 @@ impl World {
             None => {
                 if HAS_SLOW_RUNS && self.is_slow {
                     self.use_steadily()?;
+                }
+                if HAS_SLOW_RUNS {
+                    self.lose_a_frame()?;
                 }
                 self.failover = self.fail_over()?;
                 self.check_disks().and_then(|()| self.judge()).map(ControlFlow::Break)

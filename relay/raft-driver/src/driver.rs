@@ -92,6 +92,9 @@ impl<S: StateMachine, D: Disk, T: Transport> Driver<S, D, T> {
     }
 
     async fn serve(&mut self, mut inbox: mpsc::Receiver<Request<S>>) -> io::Result<()> {
+        let losses = crate::Losses::default();
+        self.transport.report_losses_to(losses.clone());
+
         let mut requests = Vec::new();
         loop {
             self.process_outputs()?;
@@ -110,6 +113,7 @@ impl<S: StateMachine, D: Disk, T: Transport> Driver<S, D, T> {
                         tracing::debug!(%from, %error, "ignored a Raft message");
                     }
                 }
+                peer = losses.next() => self.raft.peer_back(self.now(), peer),
                 Some(written) = self.writing.join_next() => {
                     let (disk, batch) = written??;
                     self.disk = Some(disk);

@@ -8,11 +8,13 @@ mod error;
 mod file;
 #[doc = include_str!("../GUIDE.md")]
 pub mod guide {}
+mod losses;
 mod member;
 mod tcp;
 
 pub use error::Error;
 pub use file::FileDisk;
+pub use losses::Losses;
 pub use member::{Member, Settings};
 pub use raft::{self, Bytes, Config, MembershipChange, NodeId, Status};
 pub use tcp::{AddressBook, TcpTransport};
@@ -58,6 +60,11 @@ pub trait Transport: Send + 'static {
     ///
     /// Must be cancel-safe: the driver drops the future whenever it has other work.
     fn receive(&mut self) -> impl Future<Output = io::Result<(NodeId, Message)>> + Send;
+
+    /// Called once, before anything is sent. A transport that knows when it has lost messages keeps the handle, and reports that.
+    ///
+    /// Otherwise Raft cannot tell a lost message from one on a slow link, and waits 34 s for each 256 KiB before it repeats it.
+    fn report_losses_to(&mut self, _losses: Losses) {}
 
     /// The largest serialized message that the transport carries. [`Member::start`] checks the settings against it.
     fn max_message_bytes(&self) -> usize {

@@ -3,12 +3,13 @@
 //! Each member opens one connection to each peer and only sends on it. A connection starts with [`MAGIC`], the sender's
 //! id and the recipient's id. Each frame is a big-endian `u32` length and a message in postcard format.
 
-use crate::Transport;
+use crate::{Losses, Transport};
 use parking_lot::Mutex;
 use raft::{Duration, Message, NodeId};
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
@@ -64,6 +65,7 @@ pub struct TcpTransport {
     outgoing: BTreeMap<NodeId, Link>,
     inbox: mpsc::Receiver<(NodeId, Message)>,
     inbox_sender: mpsc::Sender<(NodeId, Message)>,
+    losses: Losses,
 }
 
 /// A task that is aborted on drop.
@@ -84,6 +86,8 @@ struct Link {
     address: String,
     queue: mpsc::Sender<Frame>,
     free_bytes: Arc<Semaphore>,
+    /// A frame was lost, and that has yet to be reported.
+    has_lost: Arc<AtomicBool>,
     _task: Task,
 }
 
@@ -101,6 +105,7 @@ impl TcpTransport {
             outgoing: BTreeMap::new(),
             inbox,
             inbox_sender,
+            losses: Losses::default(),
         }
     }
 
@@ -115,29 +120,38 @@ impl TcpTransport {
                 tracing::debug!(%from, %error, "an incoming connection closed");
             }
         });
-        self.incoming.insert(from, Task(task.abort_handle()));
+        if self.incoming.insert(from, Task(task.abort_handle())).is_some() {
+            self.losses.report(from);
+        }
     }
 }
 
 impl Transport for TcpTransport {
     fn send(&mut self, to: NodeId, message: Message) {
         let address = self.addresses.get(to);
-        if self.outgoing.get(&to).map(|link| &link.address) != address.as_ref() {
+        if self.outgoing.get(&to).is_some_and(|link| Some(&link.address) != address.as_ref()) {
             self.outgoing.remove(&to);
+            self.losses.report(to);
         }
         let Some(address) = address else {
             return tracing::debug!(%to, "dropped a message to a member that is not in the address book");
         };
-        let link = self.outgoing.entry(to).or_insert_with(|| Link::open(self.id, to, address));
+        let link =
+            self.outgoing.entry(to).or_insert_with(|| Link::open(self.id, to, address, self.losses.clone()));
         let mut frame = vec![0; 4];
         if postcard::to_extend(&message, &mut frame).is_err() || frame.len() - 4 > FRAME_BYTES_MAX {
             return tracing::error!(%to, "dropped a message that exceeds the frame limit");
         }
         let length = frame.len() as u32 - 4;
         frame[..4].copy_from_slice(&length.to_be_bytes());
-        if let Ok(permit) = link.free_bytes.clone().try_acquire_many_owned(length) {
-            _ = link.queue.try_send((frame, permit));
+        let permit = link.free_bytes.clone().try_acquire_many_owned(length);
+        if !permit.is_ok_and(|permit| link.queue.try_send((frame, permit)).is_ok()) {
+            link.has_lost.store(true, Relaxed);
         }
+    }
+
+    fn report_losses_to(&mut self, losses: Losses) {
+        self.losses = losses;
     }
 
     async fn receive(&mut self) -> io::Result<(NodeId, Message)> {
@@ -175,22 +189,31 @@ impl Transport for TcpTransport {
 }
 
 impl Link {
-    fn open(from: NodeId, to: NodeId, address: String) -> Link {
+    fn open(from: NodeId, to: NodeId, address: String, losses: Losses) -> Link {
         let (queue, mut frames) = mpsc::channel(QUEUED_FRAMES_MAX);
+        let has_lost = Arc::<AtomicBool>::default();
         let target = address.clone();
+        let is_unreported = has_lost.clone();
         let task = tokio::spawn(async move {
             let handshake = [&MAGIC[..], from.as_bytes(), to.as_bytes()].concat();
+            let when_drained = || {
+                if is_unreported.swap(false, Relaxed) {
+                    losses.report(to);
+                }
+            };
             while let Some(first) = frames.recv().await {
-                if let Err(error) = write_frames(&target, &handshake, first, &mut frames).await {
+                if let Err(error) = write_frames(&target, &handshake, first, &mut frames, when_drained).await
+                {
                     tracing::debug!(%to, address = &*target, %error, "an outgoing connection failed");
                 }
-                // Discard the backlog: Raft retransmits as needed.
+                // Raft repeats the backlog when the next connection stands.
                 while frames.try_recv().is_ok() {}
+                is_unreported.store(true, Relaxed);
                 sleep(RETRY_DELAY).await;
             }
         });
         let free_bytes = Arc::new(Semaphore::new(QUEUED_BYTES_MAX));
-        Link { address, queue, free_bytes, _task: Task(task.abort_handle()) }
+        Link { address, queue, free_bytes, has_lost, _task: Task(task.abort_handle()) }
     }
 }
 
@@ -200,6 +223,7 @@ async fn write_frames(
     handshake: &[u8],
     first: Frame,
     frames: &mut mpsc::Receiver<Frame>,
+    when_drained: impl Fn(),
 ) -> io::Result<()> {
     let mut stream = timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await??;
     stream.set_nodelay(true)?;
@@ -208,6 +232,10 @@ async fn write_frames(
     while let Some((frame, permit)) = next {
         timeout(WRITE_TIMEOUT, stream.write_all(&frame)).await??;
         drop((frame, permit));
+        if frames.is_empty() {
+            when_drained();
+        }
+
         next = tokio::select! {
             frame = frames.recv() => frame,
             // The peer never sends, so the read completes only when the connection closes.

@@ -667,6 +667,15 @@ pub const HELD_BYTES_MAX: usize = 256 << 20;
 /// How long it keeps them at most. A slow reader must not keep a deleted text readable without end.
 pub const HELD_FOR: Duration = Duration::from_secs(5 * 60);
 
+/// The word tables of rows that a server keeps in memory for all rooms. They cover about twice as much text.
+pub const ROW_TABLES_BYTES_MAX: usize = 512 << 20;
+
+/// How long a server keeps those of a room after the last question.
+pub const ROW_TABLES_KEPT_FOR: Duration = Duration::from_secs(30 * 60);
+
+/// How long it builds them after a question. It erases none meanwhile, and the next question lets it go on.
+pub const ROW_TABLES_BUILT_FOR: Duration = Duration::from_secs(15);
+
 /// How long a server keeps the snapshot of an answer for its next page.
 pub const SNAPSHOT_KEPT_FOR: Duration = Duration::from_secs(20);
 

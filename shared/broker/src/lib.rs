@@ -11,6 +11,7 @@ mod admission;
 mod ledger;
 mod links;
 mod listing;
+mod losses;
 mod mesh;
 mod message;
 mod ownership;
@@ -37,7 +38,7 @@ use mesh::Peer;
 use room::{Location, Room};
 use session::frames::{Class, ClientFrame, Frame, Refusal, RelayFrame};
 use session::minute::Minute;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use takeover::Candidate;
 
@@ -48,6 +49,11 @@ pub const TICK: Duration = Duration::from_millis(100);
 pub trait Link<F>: fmt::Debug + Send {
     /// Queues a frame. If the result is [`Offered::TooSlow`], the broker closes the connection.
     fn offer(&self, class: Class, frame: F) -> Offered;
+
+    /// See [`Outbox::has_bulk`]. A link that never drops a frame is not asked.
+    fn has_bulk(&self) -> bool {
+        false
+    }
 
     /// Closes the connection. A member gets the reason as its last frame.
     fn cut(&self, reason: Refusal);
@@ -97,6 +103,8 @@ pub enum Mutation {
     TrustsOtherCluster,
     /// A recovered node takes a kept room whose voters are only asleep.
     SleepersAreLost,
+    /// Members are not told that frames were lost.
+    LossesAreUntold,
 }
 
 impl Config {
@@ -142,6 +150,8 @@ pub struct Broker {
     links_checked_until: Option<Minute>,
     forwarded_bytes: u64,
     dropped_frames: u64,
+    /// The connections for which frames were dropped, until that has been reported.
+    lossy: BTreeSet<ConnectionId>,
     slow_readers: u64,
 }
 
@@ -178,6 +188,7 @@ impl Broker {
             links_checked_until: None,
             forwarded_bytes: 0,
             dropped_frames: 0,
+            lossy: BTreeSet::new(),
             slow_readers: 0,
         }
     }
@@ -195,6 +206,7 @@ impl Broker {
             self.decide_takeover(&name);
             self.review(&name);
         }
+        self.report_drops();
         self.advance();
     }
 
@@ -240,7 +252,7 @@ impl Broker {
         let bytes = (frame.head.len() + frame.bulk.len()) as u64;
         match receiver.link.offer(class, RelayFrame::Deliver { from, frame }) {
             Offered::Queued => self.forwarded_bytes += bytes,
-            Offered::Dropped => self.dropped_frames += 1,
+            Offered::Dropped => self.dropped_for_member(receiver.id),
             Offered::TooSlow => self.cut_slow(name, vec![to]),
         }
     }

@@ -18,7 +18,9 @@ pub(crate) struct Peer {
     is_preferred: bool,
     seats: BTreeMap<RoomName, BTreeMap<NodeId, Seat>>,
     /// Its first report has arrived, and with it all of its members.
-    is_synced: bool,
+    pub is_synced: bool,
+    /// The members of this relay have yet to be told that.
+    pub has_lost_frames: bool,
     /// See [`Broker::share_links`].
     pub takes_links: bool,
     /// The invitations that it has reported as revoked.
@@ -129,6 +131,7 @@ impl Broker {
             is_preferred,
             seats: BTreeMap::new(),
             is_synced: false,
+            has_lost_frames: self.is_linked(relay),
             takes_links: false,
             revoked: BTreeMap::new(),
         };
@@ -204,8 +207,12 @@ impl Broker {
                 if has_space
                     && peer.members(&room).filter(|other| *other != node).count() < limits::ROOM_MEMBERS_MAX
                 {
+                    let is_repeated = peer.seat(&room, node) == Some(&seat);
                     peer.seats.entry(room.clone()).or_default().insert(node, *seat);
                     self.reconcile(&room, node);
+                    if is_repeated {
+                        self.report_losses_for(&room, node);
+                    }
                 }
             }
             Message::Gone { room, node, is_silent } => {
@@ -223,6 +230,7 @@ impl Broker {
                 self.ledger.receive(relay, report);
                 if is_first {
                     self.synced();
+                    self.report_losses_to(relay);
                 }
                 self.advance();
             }
@@ -283,10 +291,13 @@ impl Broker {
 
     /// A link that is too slow even for control frames is cut. Its driver then calls [`Broker::unlink`].
     pub(crate) fn send(&mut self, relay: RelayId, class: Class, message: Message) {
-        let Some(Peer { link, .. }) = self.peers.get(&relay) else { return };
+        let Some(Peer { link, has_lost_frames, .. }) = self.peers.get_mut(&relay) else { return };
         match link.offer(class, message) {
             Offered::Queued => {}
-            Offered::Dropped => self.dropped_frames += 1,
+            Offered::Dropped => {
+                self.dropped_frames += 1;
+                *has_lost_frames = true;
+            }
             Offered::TooSlow => link.cut(Refusal::TooSlow),
         }
     }

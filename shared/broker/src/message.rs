@@ -19,7 +19,7 @@ pub const MESH_VERSION: u8 = 1;
 pub enum Message {
     /// A frame from a member of the sender to a member of the receiver. It is never forwarded.
     Carry { room: RoomName, from: NodeId, to: NodeId, class: Class, frame: Frame },
-    /// A member has connected to the sender, or has changed.
+    /// A member has connected to the sender, or has changed. If nothing has, the sender has dropped frames for it.
     Here { room: RoomName, node: NodeId, seat: Box<Seat> },
     /// A member's connection to the sender has ended. `is_silent`: it timed out, so its machine may only be suspended.
     Gone { room: RoomName, node: NodeId, is_silent: bool },

@@ -72,21 +72,24 @@ impl Broker {
             room.first_member_by = Time::ZERO;
         }
         room.silent.remove(&node);
-        let run = member.seat.attempt.run;
+        let attempt = member.seat.attempt;
         let former = room.members.insert(node, member);
         let mut before = former.as_ref().map(|former| former.seat.clone());
+        let was_cut_off = former.as_ref().is_some_and(|former| matches!(former.at, Location::Lost(_)));
         if let Some(former) = former {
             self.release(name, node, former, Some(Refusal::AlreadyConnected));
         }
-        if before.take_if(|seat| seat.attempt.run != run).is_some() {
+        if before.take_if(|seat| seat.attempt.run != attempt.run).is_some() {
             // The process has restarted, and has forgotten its tasks.
             self.notify(name, node, Presence::Left(node));
         }
+        // The frames on its former way are lost.
+        before.take_if(|seat| was_cut_off || seat.attempt != attempt);
         self.announce(name, node, before.as_ref());
     }
 
-    /// Tells everyone concerned about a new or changed seat.
-    fn announce(&mut self, name: &RoomName, node: NodeId, before: Option<&Seat>) {
+    /// Tells everyone concerned about a changed seat, or without `before` about one that frames reach only now.
+    pub(crate) fn announce(&mut self, name: &RoomName, node: NodeId, before: Option<&Seat>) {
         let Some(member) = self.rooms.get(name).and_then(|room| room.members.get(&node)) else { return };
         let (seat, is_here) = (member.seat.clone(), matches!(member.at, Location::Here(_)));
         let peer = Peer { node, profile: seat.shown() };
@@ -138,7 +141,7 @@ impl Broker {
         self.send_to_all(&Message::Gone { room: name.clone(), node, is_silent });
     }
 
-    fn notify(&mut self, name: &RoomName, about: NodeId, presence: Presence) {
+    pub(crate) fn notify(&mut self, name: &RoomName, about: NodeId, presence: Presence) {
         let frame = RelayFrame::Presence(presence);
         let slow = self.rooms.get(name).map(|room| room.broadcast(Some(about), &frame)).unwrap_or_default();
         self.cut_slow(name, slow);

@@ -2,7 +2,7 @@
 
 use crate::executor::Kept;
 use crate::fields::{Field, FieldName};
-use crate::storage::{Holders, Machine, Source, Store, Stream};
+use crate::storage::{Holders, Machine, RowTables, Source, Store, Stream};
 use crate::tasks::{Lists, Sums, Terms};
 use crate::{Budget, Count, Error, ErrorKind, Text, Texts};
 use base::ids::JobId;
@@ -140,6 +140,11 @@ impl<'a> Corpus<'a> {
     /// A browser asks no holders, and must not have to download the code for that.
     pub(crate) fn holders(&self) -> Option<&'a dyn Holders> {
         if cfg!(target_family = "wasm") { None } else { self.store()?.holders() }
+    }
+
+    /// Nor does it keep word tables.
+    pub(crate) fn row_tables(&self) -> Option<&'a RowTables> {
+        if cfg!(target_family = "wasm") { None } else { self.store()?.row_tables() }
     }
 
     pub(crate) fn machine(&self) -> &'a dyn Machine {

@@ -4,7 +4,8 @@
 //! |---|---|---|
 //! | a stored text, for its words | its [word table](word_tables) | it is [read](reading) and counted |
 //! | a stored text, for a search | its [holder](holders) | it is read and searched |
-//! | a group of rows | its holder, if that is on another machine | it is read |
+//! | a group of rows, for its words | its [word table](tabled_rows) | its holder on another machine, or it is read |
+//! | a group of rows, for a search | it is read if its word table shows that it may have hits | the same |
 //! | a text of a stream, for its words | the counts that the first pass has [kept] | |
 //! | a text of a stream, for a search | it is read and searched | |
 //!
@@ -18,6 +19,7 @@ mod holders;
 mod kept;
 mod reading;
 mod shares;
+mod tabled_rows;
 mod units;
 mod word_tables;
 mod work;
@@ -34,8 +36,12 @@ use crate::{Classes, Corpus, Error, Scan, Texts};
 use reading::Pass;
 use search::{Pool, Segment};
 use shares::Shares;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use tabled_rows::TabledRows;
 use work::{Counting, Work};
+
+const FIRST_WAVE_GROUPS: usize = 8;
 
 impl Corpus<'_> {
     /// Does a task for all texts.
@@ -138,25 +144,58 @@ impl<T: Task> Execution<'_, T> {
     }
 
     fn run_on_rows(&self, store: &dyn Store, texts: &Texts) -> Result<(), Error> {
-        let picks_of = |group: usize| texts.picks_of_group(group, self.classes);
+        let indexes_of =
+            |group: usize| texts.picks_of_group(group, self.classes).map(|pick| pick.index as usize);
         let mut groups = texts.groups_with(self.classes);
-        if let Some((first, _)) = self.work.needs.page_start {
-            groups.retain(|group| picks_of(*group).any(|pick| pick.index as usize >= first));
-            groups.sort_by_cached_key(|group| picks_of(*group).map(|pick| pick.index).min());
-        } else if let Some(holders) = self.corpus.holders().filter(|it| !groups.is_empty() && it.are_faster())
-        {
-            let done = self.ask_about_rows(holders, texts, &groups)?;
-            groups.drain(..done);
+        let Some((first, _)) = self.work.needs.page_start else {
+            return self.run_on_groups(store, texts, groups, &|_| true);
+        };
+
+        groups.retain(|group| indexes_of(*group).any(|index| index >= first));
+        groups.sort_by_cached_key(|group| indexes_of(*group).min());
+        let is_needed =
+            |group| self.shares.last_needed().is_none_or(|last| indexes_of(group).any(|it| it <= last));
+
+        // Most pages are full after a few groups, and must not cost a look at the word tables of all.
+        let mut wave = FIRST_WAVE_GROUPS;
+        while groups.first().is_some_and(|group| is_needed(*group)) {
+            self.run_on_groups(store, texts, groups.drain(..wave.min(groups.len())).collect(), &is_needed)?;
+            wave *= 4;
+        }
+        Ok(())
+    }
+
+    /// It ends at the first group that is not needed.
+    fn run_on_groups(
+        &self,
+        store: &dyn Store,
+        texts: &Texts,
+        mut groups: Vec<usize>,
+        is_needed: &(dyn Fn(usize) -> bool + Sync),
+    ) -> Result<(), Error> {
+        // Word tables leave only the searches, and only in some rows.
+        let mut others = groups.clone();
+        let sifted = match self.corpus.row_tables() {
+            Some(tables) => self.visit_tabled(&TabledRows::take(tables, store, texts, &mut others))?,
+            None => BTreeMap::new(),
+        };
+
+        let asks_holders = self.work.needs.page_start.is_none() && !others.is_empty();
+        if let Some(holders) = self.corpus.holders().filter(|it| asks_holders && it.are_faster()) {
+            let done = self.ask_about_rows(holders, texts, &others)?;
+            others.drain(..done);
         }
 
-        let is_needed = |group: usize| {
-            self.shares
-                .last_needed()
-                .is_none_or(|last| picks_of(group).any(|pick| pick.index as usize <= last))
-        };
-        reading::read_groups(store, &groups, &is_needed, &|group, encoded| {
-            let picks: Vec<Pick> = picks_of(group).collect();
-            self.shares.with(|findings| self.work.visit_rows(encoded, &picks, findings))
+        let others: BTreeSet<usize> = base::collections::set_of(others);
+        groups.retain(|group| others.contains(group) || sifted.contains_key(group));
+        reading::read_groups(store, &groups, is_needed, &|group, encoded| {
+            self.shares.with(|findings| match sifted.get(&group) {
+                Some(picks) => self.work.search_rows_only(encoded, picks, findings),
+                None => {
+                    let picks: Vec<Pick> = texts.picks_of_group(group, self.classes).collect();
+                    self.work.visit_rows(encoded, &picks, findings)
+                }
+            })
         })
     }
 

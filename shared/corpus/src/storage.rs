@@ -9,15 +9,17 @@ mod numbering;
 mod order;
 mod recent;
 mod row_list;
+pub(crate) mod row_tables;
 
 pub use crate::executor::answering::answer;
 pub use holders::{Holder, Holders, Order, Pieces, Run, Take};
 pub use numbering::{Item, Numbering};
 pub use recent::RecentLists;
 pub use row_list::{RowList, Shown, Slot, SourceTable, Standing};
+pub use row_tables::{RowTables, RunBuilder, RunTable};
 
 use crate::{Budget, Count, Error, ErrorKind, Scan, Text, Unlimited};
-use base::ids::JobId;
+use base::ids::{Hash, JobId};
 use bytes::Bytes;
 use search::Segment;
 use std::io::{Read, Seek, Write};
@@ -84,6 +86,16 @@ pub trait Store: Source {
 
     /// The encoded texts of these groups of rows, in order.
     fn groups(&self, groups: &[usize]) -> Reads<'_, Bytes>;
+
+    /// The word tables that some of the groups may have.
+    fn row_tables(&self) -> Option<&RowTables> {
+        None
+    }
+
+    /// A digest of a group's texts, by which its word table is found.
+    fn group_key(&self, _group: usize) -> Option<Hash> {
+        None
+    }
 
     /// The machines that can work on the texts where they are.
     fn holders(&self) -> Option<&dyn Holders> {

@@ -69,6 +69,8 @@ pub enum Input {
     },
     /// The relay has reserved the room for this node's cluster, which may now store data.
     Reserved,
+    /// The driver has dropped frames for this member, and its queue has room again.
+    FramesLost(NodeId),
 }
 
 impl Input {

@@ -55,6 +55,7 @@ impl Node {
             Input::Woke => self.woke(),
             Input::Succeeded { cluster, by } => self.taken_over(cluster, by, ready),
             Input::Reserved => self.env.reservation.confirmed(),
+            Input::FramesLost(node) => self.frames_lost(node),
         }
     }
 
@@ -119,12 +120,21 @@ impl Node {
 
     fn presence(&mut self, presence: Presence, ready: &mut Ready) {
         match presence {
-            Presence::Joined(Peer { node, profile }) | Presence::Changed(Peer { node, profile }) => {
-                if node != self.env.me {
-                    self.joined(node, profile, true, ready);
-                }
+            Presence::Joined(Peer { node, .. }) | Presence::Changed(Peer { node, .. })
+                if node == self.env.me => {}
+            Presence::Joined(Peer { node, profile }) => {
+                self.frames_lost(node);
+                self.joined(node, profile, true, ready);
             }
+            Presence::Changed(Peer { node, profile }) => self.joined(node, profile, true, ready),
             Presence::Left(node) => self.left(node, ready),
+        }
+    }
+
+    /// Without this news, Raft would wait for as long as a very slow link could take.
+    fn frames_lost(&mut self, node: NodeId) {
+        if self.env.peers.contains_key(&node) {
+            self.consensus.peer_back(self.env.now, node);
         }
     }
 

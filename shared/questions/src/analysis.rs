@@ -174,7 +174,14 @@ impl<Q: Question> Analysed<Q> {
 
         // Only questions that can hide words list words of the texts. In others, a row's name may merely look like one.
         let forms = syntax.groups.map(|groups| groups.shown_in(Q::HIDES_WORDS.then(|| answer.sheet())));
-        Ok(Answered { answer, forms, warnings: corpus.take_warnings(), searches, fingerprint: None })
+        Ok(Answered {
+            answer,
+            forms,
+            warnings: corpus.take_warnings(),
+            searches,
+            fingerprint: None,
+            work: None,
+        })
     }
 }
 
@@ -256,6 +263,7 @@ impl<Q: Question> Question for Analysed<Q> {
             warnings: answered.warnings.clone(),
             searches: answered.searches.clone(),
             fingerprint: answered.fingerprint.clone(),
+            work: answered.work.clone(),
         })
     }
 }

@@ -1,9 +1,9 @@
 //! An answer as every interface passes it on.
 
-use crate::Answer;
 use crate::concordance::TEXTS_CHANGED;
 use crate::forms::Forms;
 use crate::matches::Matches;
+use crate::{Answer, Work};
 use serde::{Deserialize, Serialize};
 use tables::Sheet;
 
@@ -25,12 +25,15 @@ pub struct Answered<A> {
     /// A digest of the stored texts that it is about, with their names and fields, if that was asked for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fingerprint: Option<String>,
+    /// Who has counted and answered, unless the texts are files.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub work: Option<Work>,
 }
 
 impl<A> Answered<A> {
     /// An answer that lists no word forms and no searches.
     pub fn plain(answer: A, warnings: Vec<String>) -> Answered<A> {
-        Answered { answer, forms: None, warnings, searches: Vec::new(), fingerprint: None }
+        Answered { answer, forms: None, warnings, searches: Vec::new(), fingerprint: None, work: None }
     }
 
     /// Adds the warnings that it does not have yet.

@@ -67,6 +67,7 @@ mod tests;
 pub mod trend;
 pub mod variety;
 pub mod word_list;
+mod work;
 
 pub use analysis::{Analysed, Analysis};
 pub use answered::Answered;
@@ -79,6 +80,7 @@ pub use list::{is_snowball_list, named as named_row, patterns as list_patterns, 
 pub use readings::Readings;
 pub use subject::{Listing, Signature, Subject};
 pub use syntax::Syntax;
+pub use work::{Answerer, Work};
 
 use base::ids::JobId;
 use corpus::fields::Field;

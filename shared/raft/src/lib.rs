@@ -339,7 +339,8 @@ impl Raft {
         }
     }
 
-    /// Reports that the connection to `peer` opened. A leader probes the peer immediately.
+    /// Reports that the connection to `peer` opened, or that it carries messages again after it has lost some. A leader probes the peer
+    /// immediately. Without this report, it waits for as long as a very slow link could take before it repeats a long message.
     pub fn peer_back(&mut self, now: Time, peer: NodeId) {
         self.advance_clock(now);
         self.suspected.remove(&peer);

@@ -292,6 +292,7 @@ pub struct Peer {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Presence {
+    /// Frames reach this member from now on, and earlier ones may not have. It is repeated after each loss that a relay knows of.
     Joined(Peer),
     Changed(Peer),
     Left(NodeId),

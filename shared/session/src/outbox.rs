@@ -74,8 +74,13 @@ impl<T> Outbox<T> {
         !self.control.frames.is_empty()
     }
 
+    /// A dropped frame is reported only once none is left. Sooner, its sender would repeat those that still wait here.
+    pub fn has_bulk(&self) -> bool {
+        !self.bulk.frames.is_empty()
+    }
+
     pub fn is_empty(&self) -> bool {
-        self.control.frames.is_empty() && self.bulk.frames.is_empty()
+        !self.has_control() && !self.has_bulk()
     }
 
     pub fn clear(&mut self) {

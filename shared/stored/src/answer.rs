@@ -6,7 +6,7 @@
 use crate::counts::{Progress, Purpose};
 use crate::sides::{Side, refusal};
 use crate::source::{Source, StoredCorpus, Work};
-use crate::{Selected, ServiceResult, refused};
+use crate::{Selected, ServiceResult, refused, result_of};
 use corpus::in_memory;
 use node::api::ErrorCode;
 use questions::counting::CountPage;
@@ -27,6 +27,7 @@ pub fn answer<Q: Question>(
     if let Some(answer) = &mut answer {
         answer.warn(texts.warnings.clone());
         answer.fingerprint.clone_from(&texts.fingerprint);
+        answer.work = Some(work_for(source, &[texts]));
     }
     Ok(answer)
 }
@@ -120,10 +121,19 @@ pub fn compare<S: Source>(
         answer = Some(compared);
     }
 
-    answer
-        .iter_mut()
-        .for_each(|answer| sides.iter().for_each(|side| answer.warn(side.texts.warnings.clone())));
+    if let Some(answer) = &mut answer {
+        sides.iter().for_each(|side| answer.warn(side.texts.warnings.clone()));
+        answer.work = Some(work_for(source, &Vec::from_iter(sides.iter().map(|side| &side.texts))));
+    }
     Ok(answer)
+}
+
+fn work_for(source: &impl Source, selections: &[&Selected]) -> questions::Work {
+    let mut work = questions::Work { answered_by: source.answerer(), counted_by: Vec::new() };
+    for result in selections.iter().filter_map(|texts| result_of(texts.count.job()?).ok()) {
+        result.workers.iter().for_each(|share| work.add(share.report()));
+    }
+    work
 }
 
 /// The results of jobs can be larger than memory, so they are read side by side. `None` unless all sides have one.

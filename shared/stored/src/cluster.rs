@@ -40,6 +40,6 @@ pub(crate) async fn read_joined<C: Cluster>(cluster: &C, blocks: &[BlockRef]) ->
     Ok(joined(pieces))
 }
 
-pub(crate) fn joined(mut pieces: Vec<Bytes>) -> Bytes {
+pub fn joined(mut pieces: Vec<Bytes>) -> Bytes {
     if pieces.len() == 1 { pieces.remove(0) } else { pieces.concat().into() }
 }

@@ -25,11 +25,12 @@ pub mod views;
 pub use answer::{answer, compare, count};
 pub use archive::Archive;
 pub use catalogue::{Catalogue, StoredList};
+pub use cluster::joined;
 pub use inventory::names_of;
 pub use languages::stop_word_lists;
 pub use results::{damaged, deleted_result, result_of, table_of};
 pub use selected::{FindJob, Selected, Wanted};
-pub use source::{Source, batches, parts_of};
+pub use source::{Source, batches, digest_of, parts_of};
 pub use uploads::Cluster;
 
 use node::api::{ErrorCode, RequestError};

@@ -10,7 +10,7 @@ use base::ids::{Hash, JobId};
 use base::limits;
 use bytes::Bytes;
 use corpus::fields::value_of;
-use corpus::storage::{self, Chunk, Holders, Machine, Order, Reads, RecentLists, Store, Take};
+use corpus::storage::{self, Chunk, Holders, Machine, Order, Reads, RecentLists, RowTables, Store, Take};
 use corpus::{Budget, Content, Corpus, Count, Error, ErrorKind, Join, Text, Texts};
 use node::state_machine::{BlockRef, Document, Job};
 use parking_lot::Mutex;
@@ -32,6 +32,11 @@ pub trait Source: Sync {
     const CACHES_SIZES: bool = true;
 
     fn budget(&self) -> &dyn Budget;
+
+    /// The server on which the question runs, if it is one.
+    fn answerer(&self) -> Option<questions::Answerer> {
+        None
+    }
 
     /// How many a pass over the texts uses, unless memory is short.
     fn threads(&self) -> usize {
@@ -55,6 +60,14 @@ pub trait Source: Sync {
         None
     }
 
+    /// The word tables of rows that it has ready.
+    fn row_tables(&self, _mode: Mode) -> Option<Arc<RowTables>> {
+        None
+    }
+
+    /// Says that a question lacked the word tables of the groups with these blocks, so that the next one may have them.
+    fn want_row_tables(&self, _mode: Mode, _groups: Vec<Vec<BlockRef>>) {}
+
     /// The jobs whose results a question may use.
     fn jobs(&self) -> ServiceResult<Vec<Job>>;
 
@@ -74,12 +87,18 @@ fn content_of(blocks: &[BlockRef]) -> Option<Content> {
     (start > 0).then_some(content)
 }
 
+/// Stands for the content of a text, or for the texts of a group of rows.
+pub fn digest_of(blocks: &[BlockRef]) -> Hash {
+    Hash::of(&blocks.iter().flat_map(|block| *block.hash.as_bytes()).collect::<Vec<_>>())
+}
+
 pub(crate) struct StoredCorpus<'a, S> {
     source: &'a S,
     selected: &'a Selected,
     threads: usize,
     has_used_threads: AtomicBool,
     key: OnceLock<JobId>,
+    row_tables: Option<Arc<RowTables>>,
 }
 
 impl<'a, S: Source> StoredCorpus<'a, S> {
@@ -91,6 +110,7 @@ impl<'a, S: Source> StoredCorpus<'a, S> {
             threads,
             has_used_threads: AtomicBool::new(false),
             key: OnceLock::new(),
+            row_tables: source.row_tables(selected.mode),
         }
     }
 
@@ -109,9 +129,20 @@ impl<'a, S: Source> StoredCorpus<'a, S> {
             let outcome = work(&Corpus::of_store(&self, self.texts(), self.selected.mode));
             let is_too_large = outcome.as_ref().is_err_and(|error| error.kind == ErrorKind::TooLarge);
             if !is_too_large || self.threads == 1 || !self.has_used_threads.load(Relaxed) {
+                self.want_row_tables();
                 return outcome.map_err(refused);
             }
             self.threads = self.threads.div_ceil(4);
+        }
+    }
+
+    fn want_row_tables(&self) {
+        let has_table =
+            |blocks: &[BlockRef]| self.row_tables.as_ref().is_some_and(|it| it.has(digest_of(blocks)));
+        let groups = self.selected.groups().map(|group| self.selected.tables.text_blocks(group));
+        let lacking: Vec<_> = groups.filter(|blocks| !has_table(blocks)).map(<[_]>::to_vec).collect();
+        if !lacking.is_empty() {
+            self.source.want_row_tables(self.selected.mode, lacking);
         }
     }
 
@@ -129,8 +160,7 @@ impl<'a, S: Source> StoredCorpus<'a, S> {
     }
 
     fn size_key(&self, text: usize) -> (Hash, Mode) {
-        let blocks = self.selected.documents[text].blocks.iter();
-        (Hash::of(&blocks.flat_map(|block| *block.hash.as_bytes()).collect::<Vec<_>>()), self.selected.mode)
+        (digest_of(&self.selected.documents[text].blocks), self.selected.mode)
     }
 
     /// See [`Store::chunks`].
@@ -218,6 +248,14 @@ impl<S: Source> Store for StoredCorpus<'_, S> {
             let pieces: ServiceResult<_> = blocks.by_ref().take(own.len()).collect();
             pieces.map(joined).map_err(Error::of_storage)
         }))
+    }
+
+    fn row_tables(&self) -> Option<&RowTables> {
+        self.row_tables.as_deref()
+    }
+
+    fn group_key(&self, group: usize) -> Option<Hash> {
+        Some(digest_of(self.selected.tables.text_blocks(group)))
     }
 
     fn holders(&self) -> Option<&dyn Holders> {

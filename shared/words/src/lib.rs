@@ -108,8 +108,8 @@ pub use local::{EdgeMerger, ThreadCounter, count_all};
 pub use merge::{Merge, Stream, WordRange};
 pub use mode::{Mode, ParseModeError, UNICODE_VERSION, UnicodeVersion};
 pub use ngrams::{
-    Blocks, NgramCounter, NgramEdgeMerger, NgramEdges, NgramLength, NgramPartitions, NgramStats,
-    NgramThreadCounter,
+    BREAK, Blocks, Lexicon, NgramCounter, NgramEdgeMerger, NgramEdges, NgramLength, NgramPartitions,
+    NgramStats, NgramThreadCounter, WordIds,
 };
 pub use offsets::{PLACEHOLDERS, as_counted, for_each_token, prefix_as_counted};
 pub use options::WordOptions;

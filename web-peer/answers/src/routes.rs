@@ -232,8 +232,10 @@ fn list(room: &Room, Which { documents }: Which) -> Outcome {
 
 /// The texts of a summary or a page of rows. Only a search reads them.
 async fn browsed(room: &mut Room, query: &str) -> Result<Selected, Failure> {
-    let Wanted { which, mentioning, .. } = Wanted::new(&parse(query)?, 1);
-    let mut texts = room.catalogue.browsed(&which, room.word_rules)?;
+    let mut common: Common = parse(query)?;
+    common.mode.get_or_insert(room.word_rules);
+    let Wanted { which, mentioning, mode, .. } = Wanted::new(&common, 1);
+    let mut texts = room.catalogue.browsed(&which, mode)?;
     if let Some(search) = mentioning {
         room.load(&mut texts).await?;
         texts.keep_mentioning(&room.fetched, &search, true)?;

@@ -1,4 +1,4 @@
-//! The pool of counting workers. They start on demand, so a tab that never counts does not load them. Crashed workers are replaced.
+//! The pool of counting workers. A tab that is alone in an empty room does not load them. Crashed workers are replaced.
 
 use super::blocks::{Blocks, Work};
 use super::clock::scope;
@@ -78,6 +78,13 @@ impl Pool {
     /// Starts a worker ahead of its task, unless there is one.
     pub fn warm_up(&mut self) {
         if self.counters.is_empty() {
+            self.start();
+        }
+    }
+
+    /// Starts the first worker, since a tab has only a moment for its part of a job. If that fails, only a task tries again.
+    pub fn expect_tasks(&mut self) {
+        if self.starts == 0 {
             self.start();
         }
     }

@@ -25,7 +25,7 @@ use node::identities::Identities;
 use node::recording::Start as NodeStart;
 use node::storage::{LogStore, StorageError};
 use node::wire::invitation::{Credential, Permission};
-use node::wire::session::{Eligibility, Kind, Profile};
+use node::wire::session::{Eligibility, Kind, Presence, Profile, RelayFrame};
 use node::{
     Deadline, Input, Node, NodeConfig, Outgoing, Persist, PersistOp, PersistSequence, Ready, RelayNotice,
     RequestId,
@@ -314,10 +314,16 @@ impl Driver {
     fn handle_link(&mut self, outcome: LinkOutcome) -> Result<(), End> {
         match outcome {
             LinkOutcome::Nothing => Ok(()),
+            LinkOutcome::FramesLost(nodes) => {
+                nodes.into_iter().try_for_each(|it| self.feed(Input::FramesLost(it)))
+            }
             LinkOutcome::Lost => self.feed(Input::Disconnected),
             LinkOutcome::OtherCluster => Err(End::OtherCluster),
             LinkOutcome::Frame(frame) => {
                 self.sightings.received(&frame);
+                if tells_of_a_tab(&frame) {
+                    self.pool.expect_tasks();
+                }
                 Input::from_relay(frame).map_or(Ok(()), |input| self.feed(input))
             }
         }
@@ -331,6 +337,9 @@ impl Driver {
         recording::output(&ready);
         let outcome = self.carry_out(&mut ready);
         self.ready = ready;
+        if !self.node.state().documents.is_empty() {
+            self.pool.expect_tasks();
+        }
         outcome
     }
 
@@ -477,4 +486,13 @@ pub(super) fn random_bytes<const N: usize>() -> Result<[u8; N], JsValue> {
     let mut bytes = [0; N];
     scope().crypto()?.get_random_values_with_u8_array(&mut bytes)?;
     Ok(bytes)
+}
+
+/// Another tab may add a text at any moment, and its count follows too soon to load a counter then.
+fn tells_of_a_tab(frame: &RelayFrame) -> bool {
+    match frame {
+        RelayFrame::Welcome(welcome) => welcome.present.iter().any(|peer| peer.profile.kind == Kind::Tab),
+        RelayFrame::Presence(Presence::Joined(peer)) => peer.profile.kind == Kind::Tab,
+        _ => false,
+    }
 }

@@ -4,6 +4,7 @@ use super::clock::after;
 use super::line::{Line, TabRelay};
 use super::signal::{Signal, Signals};
 use super::transport::{LinkEvent, LinkSignal};
+use base::ids::NodeId;
 use base::limits;
 use base::time::Duration;
 use gloo_timers::callback::Timeout;
@@ -26,6 +27,7 @@ pub struct Socket {
     connection: u64,
     signals: Signals,
     outbox: Outbox<ClientFrame>,
+    dropped_for: Vec<NodeId>,
     cutter: Cutter,
     joiner: Joiner,
     /// The time in milliseconds and the buffered bytes at the start of a throughput measurement.
@@ -79,6 +81,7 @@ impl Socket {
             connection,
             signals: signals.clone(),
             outbox: Outbox::default(),
+            dropped_for: Vec::new(),
             cutter: Cutter::default(),
             joiner: Joiner::default(),
             held: None,
@@ -100,6 +103,11 @@ impl Socket {
         }
     }
 
+    /// The members for which frames were dropped, once there is room for those.
+    pub fn take_losses(&mut self) -> Vec<NodeId> {
+        if self.outbox.has_bulk() { Vec::new() } else { std::mem::take(&mut self.dropped_for) }
+    }
+
     /// Queues a frame. Small control frames are sent immediately, unless they would overtake earlier ones on a fast
     /// connection. Excess bulk data is dropped, as at the relay, and requested again.
     pub fn offer(&mut self, class: Class, bytes: usize, frame: ClientFrame) {
@@ -107,7 +115,12 @@ impl Socket {
         if is_small && self.cutter.lets_pass(&self.outbox) || matches!(self.wire, Wire::Tabs(_)) {
             return self.send(&frame);
         }
-        self.is_too_slow |= self.outbox.offer(class, bytes, frame) == Offered::TooSlow;
+        let to = if let ClientFrame::Send { to, .. } = frame { Some(to) } else { None };
+        match self.outbox.offer(class, bytes, frame) {
+            Offered::Queued => {}
+            Offered::Dropped => self.dropped_for.extend(to.filter(|to| !self.dropped_for.contains(to))),
+            Offered::TooSlow => self.is_too_slow = true,
+        }
         if self.pump.is_none() {
             self.pump();
         }
@@ -185,7 +198,6 @@ fn reason_of(event: &CloseEvent) -> String {
 mod tests {
     use super::*;
     use crate::worker::signal;
-    use base::ids::NodeId;
     use bytes::Bytes;
     use node::wire::session::Frame;
     use wasm_bindgen_test::wasm_bindgen_test;

@@ -5,7 +5,7 @@ use super::line::TabRelay;
 use super::signal::{Signal, Signals};
 use super::socket::Socket;
 use base::codec::DecodeError;
-use base::ids::{ClusterId, RoomName};
+use base::ids::{ClusterId, NodeId, RoomName};
 use base::limits;
 use base::relay_list::{Failure, RelayList};
 use base::rng::Rng;
@@ -58,6 +58,8 @@ pub enum LinkOutcome {
     Nothing,
     /// A frame of an admitted connection; the first one is the welcome.
     Frame(RelayFrame),
+    /// See [`node::Input::FramesLost`].
+    FramesLost(Vec<NodeId>),
     /// An established connection was lost.
     Lost,
     /// The room belongs to another cluster than this node's log.
@@ -137,6 +139,7 @@ impl Link {
             LinkEvent::Pump => {
                 if let State::Up(socket, _) = &mut self.state {
                     socket.pump();
+                    return LinkOutcome::FramesLost(socket.take_losses());
                 }
             }
         }

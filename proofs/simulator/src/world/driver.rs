@@ -19,7 +19,7 @@ use simulation::task_blocks::TaskBlocks;
 use simulation::{Engine, Scenario};
 
 /// The id of the requests about server tasks.
-const OF_THE_DRIVER: RequestId = RequestId(0);
+pub(super) const OF_THE_DRIVER: RequestId = RequestId(0);
 
 impl Scenario for World {
     type Event = Due;

@@ -80,6 +80,11 @@ enum RelayFault {
         time: Duration,
         one_way: bool,
     },
+    /// The other relay of a linked pair has dialled too.
+    Replace {
+        from: usize,
+        to: usize,
+    },
     /// A relay sends a frame in the name of another's node.
     Forge {
         relay: usize,
@@ -176,6 +181,25 @@ impl World {
         if from == to || [(from, to), (to, from)].iter().any(|end| self.relays.ends.contains_key(end)) {
             return;
         }
+        self.open_link(from, to);
+    }
+
+    /// Lets the link from the relay with the lower id replace the one that the other has dialled. The frames on that are lost.
+    pub(super) fn replace_link(&mut self, one: usize, other: usize) -> bool {
+        let mut pair = [one, other];
+        pair.sort_by_key(|relay| self.relays.all[*relay].config.me);
+        let [from, to] = pair;
+
+        let ends = [(from, to), (to, from)].map(|end| self.relays.ends.get(&end));
+        let is_replaceable =
+            matches!(ends, [Some(near), Some(far)] if near.link == far.link && far.has_dialled);
+        if is_replaceable {
+            self.open_link(from, to);
+        }
+        is_replaceable
+    }
+
+    fn open_link(&mut self, from: usize, to: usize) {
         let link = self.relays.next_number();
         for (here, there) in [(from, to), (to, from)] {
             if let Some(mut keeping) = self.keeping() {
@@ -183,12 +207,12 @@ impl World {
             }
             let (peer, outputs) = (self.relays.all[there].config.me, self.relays.outputs.clone());
             let broker = self.relays.all[here].broker.as_mut().expect("both are running");
+            let has_dialled = here == from;
             let connection =
-                broker.link(peer, here == from, RelayLink { outputs, from: here, to: there, link });
-            let connection = connection.expect("they have no link");
-            self.relays
-                .ends
-                .insert((here, there), End { link, peer, connection, busy_until: self.engine.now });
+                broker.link(peer, has_dialled, RelayLink { outputs, from: here, to: there, link });
+            let connection = connection.expect("they have no better link");
+            let end = End { link, peer, connection, has_dialled, busy_until: self.engine.now };
+            self.relays.ends.insert((here, there), end);
         }
         self.transcript.line(self.engine.now, || format!("-- relay {from} links to relay {to}"));
     }
@@ -309,6 +333,7 @@ impl World {
             10..14 => {
                 RelayFault::Cut { from: relay, to: other, time, one_way: self.relays.rng.below(3) == 0 }
             }
+            14 => RelayFault::Replace { from: relay, to: other },
             _ => RelayFault::Forge { relay },
         };
         self.faults += 1;
@@ -323,6 +348,7 @@ impl World {
                 self.relays.empty(relay);
             }
             RelayFault::Empty { .. } => {}
+            RelayFault::Replace { from, to } => _ = self.replace_link(from, to),
             RelayFault::CutOff { relay, time } => self.cut_off(relay, time),
             RelayFault::Hang { relay, time } => {
                 self.announce("relay hangs", || format!("Relay {relay} hangs for {} ms", time.as_millis()));

@@ -183,12 +183,7 @@ impl World {
     }
 
     fn put(&mut self, at: NodeId, key: u64, bytes: u64) -> Result<(), Violation> {
-        let change = KeyChange {
-            key: format!("steady/{key}").parse().expect("a valid key"),
-            condition: Condition::Any,
-            operation: KeyOperation::Put { value: vec![0; bytes as usize].into(), ttl: None },
-        };
-        self.await_reply(at, Request::ChangeKey { change }).map(drop)
+        self.await_reply(at, put_request(key, bytes)).map(drop)
     }
 
     fn await_reply(&mut self, at: NodeId, request: Request) -> Result<Reply, Violation> {
@@ -219,11 +214,20 @@ impl World {
         self.engine.process(id).map(|process| &process.node)
     }
 
-    fn applied_by(&self, id: NodeId) -> Index {
+    pub(super) fn applied_by(&self, id: NodeId) -> Index {
         self.node(id).map_or(Index::ZERO, |node| node.inspect().applied)
     }
 
     fn state_bytes(&self, id: NodeId) -> u64 {
         self.node(id).map_or(0, |node| node.machine().snapshot().len() as u64)
     }
+}
+
+pub(super) fn put_request(key: u64, bytes: u64) -> Request {
+    let change = KeyChange {
+        key: format!("steady/{key}").parse().expect("a valid key"),
+        condition: Condition::Any,
+        operation: KeyOperation::Put { value: vec![0; bytes as usize].into(), ttl: None },
+    };
+    Request::ChangeKey { change }
 }

@@ -4,7 +4,7 @@ use crate::kit::{finishes, id, pause, transport};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use wordraft_raft_driver::raft::{Entry, Index, Message, Payload, Position, Term};
-use wordraft_raft_driver::{AddressBook, TcpTransport, Transport};
+use wordraft_raft_driver::{AddressBook, Losses, TcpTransport, Transport};
 
 const SMALL: Message = Message::TimeoutNow { term: Term::new(1) };
 
@@ -24,11 +24,14 @@ async fn a_closed_connection_is_reopened() {
     finishes(async {
         let addresses = AddressBook::default();
         let mut sender = transport(1, &addresses).await;
+        let losses = Losses::default();
+        sender.report_losses_to(losses.clone());
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         addresses.insert(id(2), listener.local_addr().unwrap());
         drop(keep_sending(&mut sender, listener.accept()).await.unwrap());
         let mut receiver = TcpTransport::new(id(2), listener, addresses);
         assert_eq!(keep_sending(&mut sender, receiver.receive()).await.unwrap(), (id(1), SMALL));
+        assert_eq!(losses.next().await, id(2));
     })
     .await;
 }
@@ -41,11 +44,14 @@ async fn a_full_queue_drops_messages_and_recovers() {
         let (term, index) = (Term::new(1), Index::new(1));
         let entries = vec![Entry { term, index, payload: Payload::Command(vec![0; 3 << 20].into()) }].into();
         let large = Message::Append { term, previous: Position::ZERO, entries, commit: index };
+        let losses = Losses::default();
+        sender.report_losses_to(losses.clone());
         // The runtime has one thread, so nothing leaves the queue during this loop. Five messages fit into 16 MiB.
         (0..8).for_each(|_| sender.send(id(2), large.clone()));
         for _ in 0..5 {
             assert!(receiver.receive().await.unwrap().1 == large);
         }
+        assert_eq!(losses.next().await, id(2));
         sender.send(id(2), SMALL);
         assert!(receiver.receive().await.unwrap().1 == SMALL);
         sender.send(id(2), large.clone());

@@ -51,6 +51,10 @@ impl<T: Carrier + Debug + Send> Link<T> for Mailbox<T> {
         self.put(class, bytes, frame)
     }
 
+    fn has_bulk(&self) -> bool {
+        self.0.content.lock().outbox.has_bulk()
+    }
+
     fn cut(&self, reason: Refusal) {
         Mailbox::cut(self, reason);
     }

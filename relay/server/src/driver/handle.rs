@@ -134,6 +134,11 @@ impl NodeHandle {
         self.sight
     }
 
+    /// A handle that belongs to no client, and does not keep the room awake.
+    pub(crate) fn for_background(&self) -> NodeHandle {
+        NodeHandle { client: None, sight: Sight::Manager, hold: None, _lease: None, ..self.clone() }
+    }
+
     pub(crate) fn holding(self, lease: Arc<dyn Any + Send + Sync>) -> NodeHandle {
         NodeHandle { _lease: Some(lease), ..self }
     }

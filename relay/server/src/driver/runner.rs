@@ -274,6 +274,7 @@ impl Runner {
                 Ok(Some(self.frames(from, frame)))
             }
             TransportEvent::Received(frame) => Ok(Input::from_relay(frame)),
+            TransportEvent::FramesLost(node) => Ok(Some(Input::FramesLost(node))),
             TransportEvent::Refused(refusal) => Err(NodeEnd::Refused(refusal)),
         }
     }

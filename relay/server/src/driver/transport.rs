@@ -4,7 +4,7 @@ mod connector;
 pub(crate) mod dial;
 mod known;
 
-use base::ids::{ClusterId, RoomName};
+use base::ids::{ClusterId, NodeId, RoomName};
 use base::time::TimeoutScale;
 use connector::Connector;
 use node::Outgoing;
@@ -15,9 +15,10 @@ use node::wire::session::{
     Attempt, Claim, Class, ClientFrame, Eligibility, Profile, Refusal, RelayFrame, Welcome,
 };
 use parking_lot::Mutex;
-use relay::broker::Offered;
 use relay::broker::hub::{Hub, RevokedLinks};
 use relay::broker::mailbox::Mailbox;
+use relay::broker::{Link as _, Offered};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::sync::{Notify, mpsc, watch};
@@ -74,6 +75,8 @@ pub(super) enum TransportEvent {
     Connected(Welcome),
     Disconnected,
     Received(RelayFrame),
+    /// See [`node::Input::FramesLost`].
+    FramesLost(NodeId),
     /// Refused permanently: the transport has stopped reconnecting.
     Refused(Refusal),
 }
@@ -82,6 +85,8 @@ pub(super) enum TransportEvent {
 #[derive(Debug)]
 struct Uplink {
     outbox: Mailbox<ClientFrame>,
+    /// The members for which the outbox has dropped frames.
+    dropped_for: Mutex<BTreeSet<NodeId>>,
     introduction: Mutex<Introduction>,
     /// Forces a reconnect when the relay reads too slowly.
     reset: Notify,
@@ -170,6 +175,7 @@ pub(super) fn start(
     };
     let link = Arc::new(Uplink {
         outbox: Mailbox::default(),
+        dropped_for: Mutex::default(),
         introduction: Mutex::new(Introduction { claim, profile, attempt: Attempt::of_run(os::now()) }),
         reset: Notify::new(),
     });
@@ -201,6 +207,9 @@ pub(super) fn start(
 
 impl Transport {
     pub async fn next(&mut self) -> TransportEvent {
+        if let Some(node) = self.next_loss() {
+            return TransportEvent::FramesLost(node);
+        }
         let Some(event) = self.events.recv().await else {
             // The task has already reported why it ended, or the process is exiting.
             return std::future::pending().await;
@@ -213,11 +222,16 @@ impl Transport {
         Some(self.noted(event))
     }
 
+    fn next_loss(&self) -> Option<NodeId> {
+        let mut dropped_for = self.link.dropped_for.lock();
+        if dropped_for.is_empty() || self.link.outbox.has_bulk() { None } else { dropped_for.pop_first() }
+    }
+
     fn noted(&mut self, event: TransportEvent) -> TransportEvent {
         match &event {
             TransportEvent::Connected(_) => self.connected = true,
             TransportEvent::Disconnected => self.connected = false,
-            TransportEvent::Received(_) | TransportEvent::Refused(_) => {}
+            TransportEvent::Received(_) | TransportEvent::FramesLost(_) | TransportEvent::Refused(_) => {}
         }
         event
     }
@@ -227,12 +241,14 @@ impl Transport {
         if !self.connected {
             return;
         }
-        let (class, bytes) = match &frame {
-            ClientFrame::Send { class, frame, .. } => (*class, frame.bytes()),
-            _ => (Class::Control, 0),
+        let (class, bytes, to) = match &frame {
+            ClientFrame::Send { class, frame, to } => (*class, frame.bytes(), Some(*to)),
+            _ => (Class::Control, 0, None),
         };
-        if self.link.outbox.put(class, bytes, frame) == Offered::TooSlow {
-            self.link.reset.notify_one();
+        match self.link.outbox.put(class, bytes, frame) {
+            Offered::Queued => {}
+            Offered::Dropped => self.link.dropped_for.lock().extend(to),
+            Offered::TooSlow => self.link.reset.notify_one(),
         }
     }
 

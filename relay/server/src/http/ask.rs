@@ -14,7 +14,7 @@ use futures_util::FutureExt as _;
 use node::wire::invitation::Permission;
 use questions::forms::Form;
 use questions::matches::Matches;
-use questions::{Analysis, Answer as _, Ask, Paging, Question, Registry, Subject as _, check_range};
+use questions::{Analysis, Answer as _, Ask, Paging, Question, Registry, Subject as _, Work, check_range};
 use serde::Deserialize;
 use stored::Wanted;
 use utoipa::openapi::path::{HttpMethod, OperationBuilder, Parameter, Paths};
@@ -189,6 +189,8 @@ fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
         let fingerprint = ObjectBuilder::new().description(Some(about)).schema_type(Type::String);
         answer.properties.insert("fingerprint".into(), fingerprint.into());
 
+        answer.properties.insert("work".into(), Ref::from_schema_name(Work::name()).into());
+
         if Q::SIGNATURE.takes("matches") {
             let about =
                 "What each search pattern matched, and what it nearly did. See the parameter `matches`.";
@@ -210,6 +212,8 @@ fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
         (Form::name().into(), Form::schema()),
         (<Matches as ToSchema>::name().into(), Matches::schema()),
     ];
+    schemas.push((Work::name().into(), Work::schema()));
+    Work::schemas(&mut schemas);
     Q::Answer::schemas(&mut schemas);
     schemas
 }

@@ -50,7 +50,7 @@ impl IntoParams for AllParameters {
 
 /// Find words that are unusually frequent in some texts compared with others (keyness)
 ///
-/// Texts that have not been counted together are counted first. The answer may also have `forms` and `warnings`, as for `words`.
+/// Texts that have not been counted together are counted first. The answer may also have `forms`, `warnings` and `work`, as for `words`.
 #[utoipa::path(
     get, path = "/compare", tag = "counts", operation_id = "compare",
     params(AllParameters),

@@ -26,6 +26,9 @@ pub struct SummaryParameters {
     field: String,
     /// Only the texts that have this word or phrase, as for a question
     mentioning: Option<String>,
+    /// The word rules of that search; by default those of the room
+    #[param(value_type = Option<String>, example = "words")]
+    mode: Option<Mode>,
 }
 
 #[derive(Default, Deserialize, IntoParams)]
@@ -50,6 +53,9 @@ pub struct RowParameters {
     limit: Option<u32>,
     /// Only the texts that have this word or phrase, as for a question
     mentioning: Option<String>,
+    /// The word rules of that search; by default those of the room
+    #[param(value_type = Option<String>, example = "words")]
+    mode: Option<Mode>,
 }
 
 /// A pass over millions of rows must not hold up other requests.
@@ -57,6 +63,7 @@ async fn read<T: Send + 'static>(
     access: &Access,
     which: String,
     mentioning: Option<String>,
+    mode: Option<Mode>,
     read: impl FnOnce(&Catalogue, Selected) -> ServiceResult<T> + Send + 'static,
 ) -> ApiResult<Json<T>> {
     access.check_mentioning(mentioning.as_deref())?;
@@ -67,7 +74,7 @@ async fn read<T: Send + 'static>(
         return Ok(Json(outcome.map_err(|_| ApiError::defect("reading the tables has failed"))??));
     };
 
-    let mode = access.node.word_rules(None).await?;
+    let mode = access.node.word_rules(mode).await?;
     let work = move |cluster: Blocking| {
         let mut snapshot = cluster.snapshot(|catalogue, _| Ok(vec![catalogue.browsed(&which, mode)?]))?;
         let mut texts = snapshot.texts.remove(0);
@@ -89,8 +96,9 @@ pub async fn summary(
     access: Access,
     Query(parameters): Query<SummaryParameters>,
 ) -> ApiResult<Json<TableSummary>> {
-    let SummaryParameters { documents, field, mentioning } = parameters;
-    read(&access, documents, mentioning, move |catalogue, texts| Ok(catalogue.summarise(texts, &field))).await
+    let SummaryParameters { documents, field, mentioning, mode } = parameters;
+    read(&access, documents, mentioning, mode, move |catalogue, texts| Ok(catalogue.summarise(texts, &field)))
+        .await
 }
 
 /// Sort, search and page through the selected texts
@@ -102,10 +110,11 @@ pub async fn summary(
     responses((status = 200, body = DocumentList)),
 )]
 pub async fn rows(access: Access, Query(parameters): Query<RowParameters>) -> ApiResult<Json<DocumentList>> {
-    let RowParameters { documents, search, sort, descending, after, offset, limit, mentioning } = parameters;
+    let RowParameters { documents, search, sort, descending, after, offset, limit, mentioning, mode } =
+        parameters;
     let offset = offset.unwrap_or(0) as usize;
     let limit = limit.map_or(PAGE_ROWS, |limit| limit as usize);
-    read(&access, documents, mentioning, move |catalogue, texts| {
+    read(&access, documents, mentioning, mode, move |catalogue, texts| {
         catalogue.browse(texts, Browsing { search: &search, sort: &sort, descending, after, offset, limit })
     })
     .await

@@ -107,7 +107,7 @@ async fn copy_doomed(
 }
 
 /// Waits for an event after which blocks may be collected. Returns false if the node has ended.
-async fn next_loss(events: &mut Receiver<Event>) -> bool {
+pub(super) async fn next_loss(events: &mut Receiver<Event>) -> bool {
     loop {
         match events.recv().await {
             Ok(Event::DocumentRemoved(_)) | Err(RecvError::Lagged(_)) => return true,
@@ -118,7 +118,7 @@ async fn next_loss(events: &mut Receiver<Event>) -> bool {
     }
 }
 
-async fn stored_blocks(node: &NodeHandle) -> ServiceResult<BTreeSet<Hash>> {
+pub(super) async fn stored_blocks(node: &NodeHandle) -> ServiceResult<BTreeSet<Hash>> {
     let Listing { texts, tables, .. } = Listing::read(node).await?;
     let of_tables = tables.tables.iter().flat_map(|table| &table.blocks);
     Ok(texts.iter().flat_map(|text| &text.blocks).chain(of_tables).map(|block| block.hash).collect())

@@ -1,5 +1,6 @@
 //! A copy of the list of texts that requests share. In a large room, making one costs more than most questions.
 
+use super::row_tables::RowTableCache;
 use super::snapshots::Continuations;
 use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
@@ -28,6 +29,7 @@ pub struct CatalogueCache {
     /// Requests that arrive together read the columns once.
     reading: tokio::sync::Mutex<()>,
     pub continuations: Arc<Continuations>,
+    pub(super) row_tables: RowTableCache,
 }
 
 impl CatalogueCache {

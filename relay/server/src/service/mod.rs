@@ -22,6 +22,7 @@ mod new_file;
 mod report;
 mod requests;
 mod rounds;
+mod row_tables;
 mod seen_events;
 mod snapshots;
 mod source;

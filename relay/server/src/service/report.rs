@@ -12,8 +12,7 @@ use rows::Texts;
 use stored::Selected;
 use stored::tables::Tables;
 use words::{
-    CharacterCounts, Chunker, CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, Summary,
-    SummaryWord,
+    CharacterCounts, Chunker, CountReport, CountedWord, ReportDocument, ReportWord, Summary, SummaryWord,
 };
 
 /// A text, a row or a table of a count.
@@ -91,7 +90,7 @@ fn with_details(
         report.job = Some(job.id);
         report.verify = job.options.verified();
         report.seconds = result.micros as f64 / 1e6;
-        report.workers = result.workers.iter().map(worker).collect();
+        report.workers = result.workers.iter().map(WorkerShare::report).collect();
 
         let documents = job.documents.iter().zip(counted).zip(&result.documents);
         let document = |((id, text), totals): ((_, &Counted), &_)| {
@@ -198,14 +197,4 @@ async fn words(table: &StoredTable<'_>, summary: &Summary, top: usize) -> Servic
     let min = summary.min.as_ref().and_then(|_| whole.next());
     let top = if has_top { whole.collect() } else { table.top(top).await? };
     Ok(Words { top, max, min })
-}
-
-fn worker(share: &WorkerShare) -> ReportWorker {
-    ReportWorker {
-        node: share.node,
-        name: share.name.clone(),
-        kind: share.kind.to_string(),
-        bytes: share.bytes,
-        tasks: u64::from(share.tasks),
-    }
 }

@@ -8,12 +8,14 @@ use crate::budget::{self, Interest, QuestionBudget, Queue};
 use crate::driver::{NodeHandle, cores};
 use base::ids::JobId;
 use bytes::Bytes;
+use corpus::storage::RowTables;
 use corpus::{Budget, Count, Error, Join};
 use futures_util::future::join_all;
 use futures_util::stream::{self, StreamExt as _};
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{BlockRef, Job};
 use node::wire::session::Kind;
+use questions::Answerer;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use stored::survey::Asker;
@@ -125,6 +127,11 @@ impl Source for Blocking {
         &*self.budget
     }
 
+    fn answerer(&self) -> Option<Answerer> {
+        let profile = self.node.profile();
+        Some(Answerer { node: self.node.id(), name: profile.name, is_relay: profile.observer })
+    }
+
     /// One of them is usually waiting for a block.
     fn threads(&self) -> usize {
         cores() + 1
@@ -147,6 +154,14 @@ impl Source for Blocking {
 
     fn asker(&self) -> Option<&dyn Asker> {
         Some(self)
+    }
+
+    fn row_tables(&self, mode: Mode) -> Option<Arc<RowTables>> {
+        self.node.row_tables(mode)
+    }
+
+    fn want_row_tables(&self, mode: Mode, groups: Vec<Vec<BlockRef>>) {
+        self.node.want_row_tables(mode, groups);
     }
 
     fn jobs(&self) -> ServiceResult<Vec<Job>> {

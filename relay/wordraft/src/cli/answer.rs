@@ -4,6 +4,7 @@ use super::failure::Failure;
 use super::output::{Output, first_columns, last_columns, printable};
 use super::size::thousands;
 use super::text_table;
+use questions::Work;
 use questions::concordance::LineView;
 use questions::report::Block;
 use tables::{Cell, Sheet};
@@ -29,6 +30,13 @@ pub fn write(report: Vec<Block<'_>>, output: &mut Output) -> Result<(), Failure>
             Ok(())
         }
     })
+}
+
+/// Says who has done the work. A program that reads the report gets no such line.
+pub fn write_work(work: Option<&Work>, output: &mut Output) -> Result<(), Failure> {
+    let Some(work) = work.filter(|_| output.is_terminal()) else { return Ok(()) };
+    let details = if work.counted_by.is_empty() { "" } else { ". --json has the part of each" };
+    write(vec![Block::Note(work.summary() + details)], output)
 }
 
 fn write_table(sheet: Sheet<'_>, decimals: &[usize], output: &mut Output) -> Result<(), Failure> {

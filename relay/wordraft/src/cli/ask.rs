@@ -318,6 +318,7 @@ impl Destination<'_> {
             file.write_sheet(&sheet, &answer)?;
         } else if !self.output.is_json() {
             answer::write(ask.report(&answer)?, self.output)?;
+            answer::write_work(answer.work.as_ref(), self.output)?;
         }
 
         if self.output.is_json() {

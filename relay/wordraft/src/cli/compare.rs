@@ -234,6 +234,7 @@ impl Comparison<'_> {
             output.json(&compared)?;
         } else if !export.is_printed() {
             answer::write(compared.add_to_report(compared.answer.report()), output)?;
+            answer::write_work(compared.work.as_ref(), output)?;
         }
         reading::check_refused(&self.refused)
     }

@@ -169,4 +169,5 @@ async fn deleting_a_text_cancels_its_counts_but_no_other() {
         assert!(matches!(node.job(job).await.unwrap().state, JobState::Cancelled { .. }));
     }
     assert_eq!(node.job(other).await.unwrap().state, JobState::Running);
+    node.shutdown().await;
 }

@@ -184,7 +184,7 @@ fn the_voters_of_a_lost_relay_leave_at_once_and_its_other_members_can_move() {
     scene.at(0).enter('s', member(1)).enter('t', member(1)).leave('c').skip();
     scene.kill(0).expect(&["b < a left"]);
     scene.attempt.advance();
-    scene.at(2).enter('s', member(1)).expect(&["s < welcome, member of 1, present [bt]"]);
+    scene.at(2).enter('s', member(1)).expect(&["b < s joined", "s < welcome, member of 1, present [bt]"]);
     scene.wait(Duration::from_secs(2)).expect(&["b < t left", "s < t left"]);
 }
 
@@ -216,6 +216,38 @@ fn of_two_links_between_a_pair_the_one_from_the_lower_id_stays() {
     assert_eq!(dialled_here.refusal(), Some(Refusal::AlreadyConnected));
     broker.unlink(relay(0), first);
     assert_eq!(broker.link(relay(0), true, FakeLink::default()), Err(Refusal::AlreadyConnected));
+}
+
+#[test]
+fn members_are_told_when_a_link_has_replaced_another() {
+    let mut scene = running();
+    scene.cut(0, 1).link(1, 0).skip();
+    scene.link(0, 1).expect(&["a < b joined", "b < a joined"]);
+    scene.wait(TICK).expect(&[]);
+}
+
+#[test]
+fn all_members_are_told_of_a_dropped_frame_once_its_receiver_has_read_the_rest() {
+    let mut scene = running();
+    for _ in 0..2 {
+        scene.send('a', 'b', Class::Bulk, limits::BULK_QUEUE_BYTES_MAX).settle();
+    }
+    scene.brokers[1].tick(scene.now);
+    scene.read().expect(&[&format!("b < {} bytes from a", limits::BULK_QUEUE_BYTES_MAX)]);
+
+    scene.wait(TICK).expect(&["a < b joined", "c < b joined"]);
+    scene.wait(TICK).expect(&[]);
+}
+
+#[test]
+fn the_members_of_a_relay_are_told_of_a_frame_that_its_link_has_dropped() {
+    let mut scene = running();
+    for _ in 0..2 {
+        scene.send('a', 'b', Class::Bulk, limits::BULK_QUEUE_BYTES_MAX);
+    }
+    scene.brokers[0].tick(scene.now);
+    scene.read().expect(&[&format!("b < {} bytes from a", limits::BULK_QUEUE_BYTES_MAX)]);
+    scene.wait(TICK).expect(&["a < b joined"]);
 }
 
 #[test]

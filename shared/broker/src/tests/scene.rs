@@ -38,6 +38,10 @@ impl<F: session::frames::Carrier + fmt::Debug + Send> Link<F> for FakeLink<F> {
         self.0.lock().unwrap().0.offer(class, bytes, frame)
     }
 
+    fn has_bulk(&self) -> bool {
+        self.0.lock().unwrap().0.has_bulk()
+    }
+
     fn cut(&self, reason: Refusal) {
         self.0.lock().unwrap().1 = Some(reason);
     }
@@ -230,7 +234,7 @@ impl Scene {
     }
 
     /// Saves all records and delivers all messages between relays, until nothing changes.
-    fn settle(&mut self) {
+    pub fn settle(&mut self) {
         let kept = |scene: &Scene| {
             scene.brokers[scene.at].owner_of(&scene.room).filter(|it| it.stage == Stage::Kept)
         };

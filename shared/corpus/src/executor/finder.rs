@@ -73,6 +73,12 @@ impl Wanted {
         Wanted { mode, length, numbers, starts, terms, hashed: OnceLock::new() }
     }
 
+    /// The number of a word, or 0 if it is not wanted.
+    #[inline]
+    pub fn number(&self, word: &[u8]) -> u32 {
+        self.numbers.count(word) as u32
+    }
+
     #[inline]
     fn terms_of(&self, number: usize) -> &[u32] {
         &self.terms[self.starts[number] as usize..self.starts[number + 1] as usize]
@@ -210,9 +216,16 @@ impl Finder {
             .look_up(&wanted.numbers, |number, times| self.text.add(wanted.terms_of(number as usize), times));
     }
 
+    /// Adds a text of `total` words, given the number of each wanted one.
+    #[inline]
+    pub fn add_numbers(&mut self, wanted: &Wanted, total: u64, numbers: &[u32]) {
+        self.text.words += total;
+        numbers.iter().for_each(|number| self.text.add(wanted.terms_of(*number as usize), 1));
+    }
+
     /// Passes on what has been added, and begins another text. Returns the number of its words.
     #[inline]
-    pub fn end(&mut self, pick: Pick, take: Take<'_>) -> u64 {
+    pub fn end(&mut self, pick: Pick, take: &mut (impl FnMut(Frequencies<'_>) + ?Sized)) -> u64 {
         let text = &mut self.text;
         let hits = &mut text.hits[..std::mem::take(&mut text.found)];
         for (term, times) in hits.iter_mut() {

@@ -111,6 +111,17 @@ impl<'a, T: Task> Work<'a, T> {
         self.task.search(&self.stretch(segment, &[pick], None), findings)
     }
 
+    /// The same for these rows of a group, given its encoded texts.
+    pub fn search_rows_only(
+        &self,
+        encoded: &[u8],
+        picks: &[Pick],
+        findings: &mut T::Findings,
+    ) -> Result<(), Error> {
+        self.budget.checkpoint()?;
+        self.for_each_stretch(&decode_group(encoded, picks)?, picks, &mut |it| self.task.search(it, findings))
+    }
+
     /// Does all that a segment of a single text allows by itself. Returns the number of its words, if it `may_measure` and needs that.
     pub fn search_segment(
         &self,
@@ -267,14 +278,22 @@ impl<'a, T: Task> Work<'a, T> {
         if self.queries.is_empty() && self.single_words.is_empty() {
             return Ok(());
         }
+        self.for_each_stretch(&rows, picks, &mut |stretch| self.search(stretch, findings))
+    }
 
+    fn for_each_stretch(
+        &self,
+        rows: &rows::Texts<'_>,
+        picks: &[Pick],
+        each: &mut dyn FnMut(&Stretch<'_>) -> Result<(), Error>,
+    ) -> Result<(), Error> {
         // Where a phrase could reach into the next row, each is searched alone.
         let together = if self.mode.has_records() { picks.len().max(1) } else { 1 };
         self.stretches.with(Joined::default, |joined| {
             for picks in picks.chunks(together) {
-                joined.fill(&rows, picks, b"");
+                joined.fill(rows, picks, b"");
                 let segment = Segment::whole(std::mem::take(&mut joined.text));
-                self.search(&self.stretch(&segment, picks, Some(&joined.starts)), findings)?;
+                each(&self.stretch(&segment, picks, Some(&joined.starts)))?;
                 joined.text = segment.into_text();
             }
             Ok(())

@@ -21,7 +21,10 @@ impl FaultyCounter {
         blocks: &mut dyn Blocks,
         clock: &dyn Fn() -> Time,
     ) -> Result<TaskOutput, ComputeError> {
-        let mut output = run(function, inputs, &mut Misread { lie: self, blocks }, clock)?;
+        let has_picked_text =
+            matches!((function, inputs), (Function::CountPack { .. }, [BlockName::Partial(_)]));
+        let list = inputs.first().copied().filter(|_| has_picked_text);
+        let mut output = run(function, inputs, &mut Misread { lie: self, list, blocks }, clock)?;
         if let TaskOutput::Reduced(reduced) = &mut output {
             let more = u64::from(self.0) + 1;
             reduced.summary.totals.total += more;
@@ -39,23 +42,27 @@ impl FaultyCounter {
         clock: &dyn Fn() -> Time,
         surveyor: Surveyor<'_>,
     ) -> Request {
-        task.run(&mut Misread { lie: self, blocks }, clock, surveyor)
+        task.run(&mut Misread { lie: self, list: None, blocks }, clock, surveyor)
     }
 }
 
 struct Misread<'a> {
     lie: FaultyCounter,
+    /// The input that has the text of a tab's part, at its end.
+    list: Option<BlockName>,
     blocks: &'a mut dyn Blocks,
 }
 
 impl Blocks for Misread<'_> {
     fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
         let bytes = self.blocks.read(name)?;
-        if !matches!(name, BlockName::Content(_)) {
+        let is_list = self.list == Some(name);
+        if !matches!(name, BlockName::Content(_)) && !is_list {
             return Ok(bytes);
         }
         let mut misread = BytesMut::from(bytes);
-        if let Some(letter) = misread.iter_mut().find(|byte| byte.is_ascii_alphabetic()) {
+        let mut letters = misread.iter_mut().filter(|byte| byte.is_ascii_alphabetic());
+        if let Some(letter) = if is_list { letters.next_back() } else { letters.next() } {
             *letter = b'a' + (letter.to_ascii_lowercase() - b'a' + 1 + self.lie.0 % 25) % 26;
         }
         Ok(misread.freeze())

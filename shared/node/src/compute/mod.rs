@@ -3,10 +3,10 @@
 
 #[cfg(any(test, feature = "mutations"))]
 pub mod faulty;
+mod listed;
 mod partials;
 mod plan;
 mod reduce;
-mod rows;
 pub mod server;
 #[cfg(test)]
 mod tests;
@@ -19,8 +19,8 @@ use base::ids::Hash;
 use base::limits;
 use base::time::Time;
 use bytes::{BufMut, Bytes, BytesMut};
+pub(crate) use listed::{CountedRows, List, Part};
 pub(crate) use plan::Plan;
-pub(crate) use rows::{CountedRows, RowList};
 use serde::{Deserialize, Serialize};
 use words::{CountError, ENCODING_VERSION, Mode, Summary, Totals, UNICODE_VERSION, WordRange};
 
@@ -40,7 +40,7 @@ pub enum Function {
     /// single document, and a receipt.
     ///
     /// The documents may be rows of a table. The first input, which is stored like a partial, then lists them, and the
-    /// others are the blocks of their groups. If it lists all rows that count, the output is as for a part of one document.
+    /// others are the blocks of their groups. If it lists all rows that count, or a part of a text, the output is as for [`Function::Count`].
     CountPack { kind: JobKind, mode: Mode, key: Hash },
 }
 
@@ -208,7 +208,7 @@ pub fn run(
         check_key(key, texts, |hashes| match subject {
             Subject::Document => task_key(kind, mode, hashes),
             Subject::Pack => pack_key(kind, mode, hashes),
-            Subject::Rows { list } => rows::key(task_key(kind, mode, hashes), list),
+            Subject::Listed { list } => listed::key(task_key(kind, mode, hashes), list),
         })?;
         if let Some(output) = counted_before(key, blocks) {
             return Ok(output);
@@ -217,7 +217,7 @@ pub fn run(
         let counted = match subject {
             Subject::Document => count_blocks(Plan(kind), mode, texts, blocks, &mut stopwatch),
             Subject::Pack => count_pack(Plan(kind), mode, texts, blocks, &mut stopwatch),
-            Subject::Rows { list } => rows::count(Plan(kind), mode, list, texts, blocks, &mut stopwatch),
+            Subject::Listed { list } => listed::count(Plan(kind), mode, list, texts, blocks, &mut stopwatch),
         }?;
         store_partial(key, counted, blocks, stopwatch)
     };
@@ -240,18 +240,18 @@ pub fn run(
 enum Subject {
     Document,
     Pack,
-    Rows { list: Hash },
+    Listed { list: Hash },
 }
 
 impl Subject {
     /// Also returns the inputs that hold its texts.
     ///
-    /// Rows have no separate [`Function`], because programs match on that type exhaustively. As their list is an input like any
+    /// Rows and parts have no separate [`Function`], because programs match on that type exhaustively. As their list is an input like any
     /// other, a driver needs to know nothing about tables.
     fn of<'a>(function: &Function, inputs: &'a [BlockName]) -> (Subject, &'a [BlockName]) {
         match (function, inputs) {
             (Function::CountPack { .. }, [BlockName::Partial(list), groups @ ..]) => {
-                (Subject::Rows { list: *list }, groups)
+                (Subject::Listed { list: *list }, groups)
             }
             (Function::CountPack { .. }, _) => (Subject::Pack, inputs),
             _ => (Subject::Document, inputs),

@@ -442,3 +442,41 @@ fn impossible_tasks_fail_with_a_reason() {
         assert!(store.reduce(Mode::Ascii, documents, &inputs).is_err());
     }
 }
+
+#[test]
+fn the_parts_of_some_rows_add_up_and_count_the_same_with_or_without_their_blocks() {
+    let mut builder = ::rows::Builder::new(str::to_owned);
+    let texts: Vec<String> =
+        (0..50).map(|row| format!("row w{} of the ta-\nble{}", row % 7, " table".repeat(row % 2))).collect();
+    texts
+        .iter()
+        .zip(2..)
+        .for_each(|(text, number)| _ = builder.push(text.as_bytes(), number, None, [].into_iter()));
+    let group = builder.finish().unwrap();
+    let blocks = [Bytes::from(group.texts), group.columns.encode().into()];
+    let groups = vec![CountedRows { text_blocks: 1, column_blocks: 1, offsets: vec![3, 20] }];
+
+    let count = |kind: JobKind, list: List, blocks: &[Bytes]| {
+        let mut store = Store::default();
+        let hashes: Vec<Hash> = blocks.iter().map(|block| store.put(block)).collect();
+        store.write(list.name(), list.0.clone()).unwrap();
+        let key = list.key(task_key(kind, Mode::Words, &hashes));
+        let inputs: Vec<_> =
+            [list.name()].into_iter().chain(hashes.into_iter().map(BlockName::Content)).collect();
+        match run(&Function::CountPack { kind, mode: Mode::Words, key }, &inputs, &mut store, &|| Time::ZERO)
+        {
+            Ok(TaskOutput::Counted { digest, input_bytes, .. }) => (digest, input_bytes),
+            other => panic!("{other:?}"),
+        }
+    };
+    for kind in [JobKind::Words, JobKind::of_sequence(2).unwrap()] {
+        let mut sum = 0;
+        for range in [0..100, 100..101, 101..700, 700..u64::MAX] {
+            let part = Part::Rows(groups.clone(), range);
+            let at_holder = count(kind, List::of_part(&part), &blocks);
+            assert_eq!(count(kind, List::of_part(&part.picked(blocks.to_vec()).unwrap()), &[]), at_holder);
+            sum += at_holder.1;
+        }
+        assert_eq!(sum, count(kind, List::of_rows(&groups), &blocks).1);
+    }
+}

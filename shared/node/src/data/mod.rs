@@ -483,6 +483,8 @@ impl DataPlane {
             }
             if let Some(leading) = &mut self.leading {
                 leading.scheduler.assign(context, &leading.holders);
+                leading.scheduler.dispatch(context, &mut self.blocks, &leading.holders);
+                is_quiet &= !leading.scheduler.is_awake();
             }
             let mut messages =
                 self.leading.as_mut().map(|leading| leading.scheduler.take_outbox()).unwrap_or_default();
@@ -520,6 +522,12 @@ impl DataPlane {
                 if let Some(leading) = &mut self.leading {
                     leading.repair.answered(context.me, ticket, &result, &mut leading.holders);
                     leading.scheduler.collected(context, &mut self.blocks, ticket);
+                    leading.scheduler.part_fetched(context, &mut self.blocks, ticket);
+                }
+            }
+            BlockEvent::Read { name, bytes } => {
+                if let Some(leading) = &mut self.leading {
+                    leading.scheduler.part_read(name, bytes);
                 }
             }
             BlockEvent::Proven { name, proof } => {

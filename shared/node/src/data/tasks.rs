@@ -2,9 +2,12 @@
 //!
 //! Slow jobs have no layout. Their tasks depend only on the sizes of the texts.
 
+mod parts;
 mod rows;
 
-use crate::compute::{CountedRows, Function, Plan, RowList, pack_key, task_key};
+pub(crate) use parts::PARTS_BYTES_MAX;
+
+use crate::compute::{CountedRows, Function, List, Part, Plan, pack_key, task_key};
 use crate::contract::BlockName;
 use crate::state_machine::{BlockRef, Document, Job, JobResult, JobState, State, StateMachine};
 use crate::steps;
@@ -41,6 +44,8 @@ pub(crate) struct Layout {
     pub shapes: Vec<Shape>,
     /// The member that should run each task.
     pub workers: Vec<NodeId>,
+    /// Each of these gets a small [part](parts), unless it has a task.
+    pub tabs: Vec<NodeId>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,6 +75,10 @@ pub(crate) struct Slice {
     pub is_pack: bool,
     /// Empty unless the blocks are those of a table. Only the task then knows the size of its texts.
     pub rows: Vec<CountedRows>,
+    /// Set if it has only these bytes of its blocks, or the rows that begin in them.
+    pub part: Option<Range<u64>>,
+    /// The tab for which that part was cut.
+    pub tab: Option<NodeId>,
     pub bytes: u64,
     /// The task key, which names its receipt.
     pub key: Hash,
@@ -169,6 +178,7 @@ impl Draft {
             }
         }
         self.tables.cut(machine, job, pack_bytes_max, &mut self.cut);
+        self.cut.add_parts(job, layout.map_or(&[], |layout| &layout.tabs));
         if self.cut.slices.len() > limits::JOB_TASKS_MAX {
             return Err(CutError::TooMany(job.id));
         }
@@ -196,31 +206,15 @@ impl Cut {
         self.positions.push(position);
         for run in runs {
             let blocks = document.blocks[run.clone()].to_vec();
-            let key = task_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
             let places = run.map(|index| (document.id, index as u32)).collect();
-            self.slices.push(Slice {
-                bytes: bytes_of(&blocks),
-                blocks,
-                places,
-                is_pack: false,
-                rows: Vec::new(),
-                key,
-            });
+            self.slices.push(Slice::of(job, blocks, places, false));
         }
     }
 
     fn add_pack(&mut self, job: &Job, texts: &[Small]) {
         let blocks: Vec<BlockRef> = texts.iter().map(|text| text.block).collect();
-        let key = pack_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
         let places = texts.iter().map(|text| (text.id, 0)).collect();
-        self.slices.push(Slice {
-            bytes: bytes_of(&blocks),
-            blocks,
-            places,
-            is_pack: true,
-            rows: Vec::new(),
-            key,
-        });
+        self.slices.push(Slice::of(job, blocks, places, true));
         self.groups.push(1);
         self.positions.extend(texts.iter().map(|text| text.position));
     }
@@ -296,17 +290,54 @@ fn equal_runs(document: &Document, task_bytes_max: u64) -> Vec<Range<usize>> {
 }
 
 impl Slice {
+    fn empty() -> Slice {
+        Slice {
+            blocks: Vec::new(),
+            places: Vec::new(),
+            is_pack: false,
+            rows: Vec::new(),
+            part: None,
+            tab: None,
+            bytes: 0,
+            key: Hash::from_bytes([0; 32]),
+        }
+    }
+
+    fn of(job: &Job, blocks: Vec<BlockRef>, places: Vec<(DocumentId, u32)>, is_pack: bool) -> Slice {
+        let mut slice = Slice { bytes: bytes_of(&blocks), blocks, places, is_pack, ..Slice::empty() };
+        slice.set_key(job);
+        slice
+    }
+
+    fn set_key(&mut self, job: &Job) {
+        let hashes = self.blocks.iter().map(|block| &block.hash);
+        self.key = match self.list() {
+            Some(list) => list.key(task_key(job.kind, job.options.mode, hashes)),
+            None if self.is_pack => pack_key(job.kind, job.options.mode, hashes),
+            None => task_key(job.kind, job.options.mode, hashes),
+        };
+    }
+
     pub fn function(&self, job: &Job) -> Function {
         let (kind, mode, key) = (job.kind, job.options.mode, self.key);
-        if self.is_pack || !self.rows.is_empty() {
+        if self.is_pack || self.part.is_some() || !self.rows.is_empty() {
             Function::CountPack { kind, mode, key }
         } else {
             Function::count(kind, mode, key)
         }
     }
 
-    pub fn row_list(&self) -> Option<RowList> {
-        if self.rows.is_empty() { None } else { Some(RowList::of(&self.rows)) }
+    pub fn part(&self) -> Option<Part> {
+        let range = self.part.clone()?;
+        Some(if self.rows.is_empty() { Part::Bytes(range) } else { Part::Rows(self.rows.clone(), range) })
+    }
+
+    /// The first input, if it counts only some of what its blocks have.
+    pub fn list(&self) -> Option<List> {
+        match self.part() {
+            Some(part) => Some(List::of_part(&part)),
+            None => (!self.rows.is_empty()).then(|| List::of_rows(&self.rows)),
+        }
     }
 
     pub fn inputs(&self) -> Vec<BlockName> {

@@ -168,6 +168,7 @@ impl Transcriber {
             }
             Input::Founded => notable(Topic::Members, "the room belongs to this cluster"),
             Input::Reserved => notable(Topic::Members, "the room is reserved for this cluster"),
+            Input::FramesLost(node) => notable(Topic::Members, format!("frames for {node} were dropped")),
             Input::Disconnected => notable(Topic::Members, "disconnected from the relay"),
             Input::Presence(presence) => self.presence(presence),
             Input::Frames(frames) => {

@@ -422,6 +422,14 @@ pub struct WorkerShare {
     pub tasks: u32,
 }
 
+impl WorkerShare {
+    /// As clients get it.
+    pub fn report(&self) -> words::ReportWorker {
+        let WorkerShare { node, name, kind, bytes, tasks } = self.clone();
+        words::ReportWorker { node, name, kind: kind.to_string(), bytes, tasks: tasks.into() }
+    }
+}
+
 /// What the cluster remembers of a member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberRecord {

@@ -26,6 +26,7 @@ mod machines;
 mod measures;
 mod memory;
 mod packs;
+mod parts;
 mod permissions;
 mod policies;
 mod ranges;

@@ -290,7 +290,7 @@ pub enum TaskMessage {
         ticket: Ticket,
         result: Result<Bytes, TaskFailure>,
     },
-    /// Like `Assign`, for rows of a table. The worker stores their `list`, and puts it before the `inputs`.
+    /// Like `Assign`, for rows of a table or a part of a chunk. The worker stores their `list`, and puts it before the `inputs`.
     AssignRows {
         attempt: Attempt,
         function: Function,

@@ -5,8 +5,8 @@ use base::ids::{DocumentId, Hash, JobId};
 use base::time::Time;
 use bytes::Bytes;
 use corpus::storage::{
-    self, Chunk, Holder, Holders, Machine, Order, Pieces, Reads, RowList, Run, Source, SourceTable, Store,
-    Take,
+    self, Chunk, Holder, Holders, Machine, Order, Pieces, Reads, RowList, RowTables, Run, RunBuilder, Source,
+    SourceTable, Store, Take,
 };
 use corpus::{Content, Open, Text, Texts, Unlimited};
 use rows::{Builder, Cell, GroupRecord};
@@ -25,6 +25,8 @@ pub struct Memory {
     pub selected: Vec<bool>,
     pub groups: Vec<Bytes>,
     pub holding: Option<Holding>,
+    pub row_tables: Option<RowTables>,
+    pub read_groups: AtomicUsize,
     /// The chunks of single texts that the asker has read, and those that holders have.
     pub read: [AtomicUsize; 2],
     pub findings: AtomicUsize,
@@ -75,6 +77,20 @@ impl Memory {
     }
 }
 
+impl Memory {
+    /// Gives word tables to these runs of groups.
+    pub fn make_row_tables<'a>(&mut self, runs: impl Iterator<Item = &'a [usize]>) {
+        let run = |groups: &[usize]| {
+            let mut builder = RunBuilder::new(self.mode);
+            assert!(
+                groups.iter().all(|group| builder.add(Hash::of(&self.groups[*group]), &self.groups[*group]))
+            );
+            Arc::new(builder.finish().unwrap())
+        };
+        self.row_tables = Some(RowTables::new(self.mode, runs.map(run).collect()));
+    }
+}
+
 impl Open for Memory {
     type Error = Error;
 
@@ -120,7 +136,16 @@ impl Store for Memory {
     }
 
     fn groups(&self, groups: &[usize]) -> Reads<'_, Bytes> {
+        self.read_groups.fetch_add(groups.len(), Relaxed);
         Box::new(Vec::from(groups).into_iter().map(|group| Ok(self.groups[group].clone())))
+    }
+
+    fn row_tables(&self) -> Option<&RowTables> {
+        self.row_tables.as_ref()
+    }
+
+    fn group_key(&self, group: usize) -> Option<Hash> {
+        Some(Hash::of(&self.groups[group]))
     }
 
     fn holders(&self) -> Option<&dyn Holders> {

@@ -41,6 +41,7 @@ const HARD_WORDS: &[&str] = &[
     "12",
     "東京",
     "s\u{ad}ea",
+    "\u{b}",
 ];
 
 fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
@@ -177,6 +178,13 @@ fn for_each_executor(store: &mut Memory, rng: &mut Rng, mut check: impl FnMut(&M
         store.findings = 0.into();
         check(store);
     }
+
+    let tabled_of_ten = pick(rng, &[7, 10]);
+    let tabled: Vec<usize> = (0..store.groups.len()).filter(|_| rng.below(10) < tabled_of_ten).collect();
+    store.make_row_tables(tabled.chunks(pick(rng, &[1, 3, 16])));
+    store.holding = pick(rng, &[None, Some(failing)]);
+    check(store);
+    store.row_tables = None;
 }
 
 fn parameters(rng: &mut Rng) -> Value {
@@ -343,6 +351,49 @@ fn word_tables_answer_questions_about_single_words_and_spare_the_search_for_abse
         5000
     );
     assert!(read()[0] == 0 && read()[1] > 0, "{:?}", read());
+}
+
+#[test]
+fn the_word_tables_of_rows_leave_only_the_groups_with_hits_to_be_read() {
+    let mut store = Memory::default();
+    let text = |number| if number == 70 { "a zebra at sea" } else { "the sea and a ship" };
+    let row = |number| Row { name: None, cells: vec![format!("{}", number % 3)], text: text(number).into() };
+    let rows: Vec<Row> = (0..200).map(row).collect();
+    store.list = Arc::new(RowList::new(vec![store.table(
+        DocumentId::from_bytes([1; 10]),
+        "t",
+        &["stars"],
+        &rows,
+        200,
+    )]));
+    store.selected = vec![true; rows.len()];
+    store.make_row_tables(Vec::from_iter(0..store.groups.len()).chunks(4));
+    let ask =
+        |answer: Answering, parameters: Value| store.open(|corpus| answer(corpus, &parameters, 0)).unwrap();
+
+    ask(answer::<WordList>, json!({"length": 2}));
+    ask(answer::<distinctive::Distinctive>, json!({"by": "stars", "min": 1}));
+    ask(answer::<mentions::Mentions>, json!({"words": "sea,ship*", "by": "stars"}));
+    assert_eq!(store.read_groups.load(Relaxed), 0);
+
+    assert_eq!(ask(answer::<concordance::Find>, json!({"phrase": "at s*"}))[0]["hits"], 1);
+    assert!(store.groups.len() > 10 && store.read_groups.load(Relaxed) == 1);
+}
+
+#[test]
+fn a_run_ends_when_its_words_would_need_more_than_16_bits() {
+    let group = |words: std::ops::Range<u32>| {
+        let mut texts = rows::TextsWriter::default();
+        texts.push(0, words.map(|word| format!("w{word} ")).collect::<String>().as_bytes());
+        texts.take()
+    };
+    let takes = |groups: &[Vec<u8>]| {
+        let mut builder = corpus::storage::RunBuilder::new(Mode::Words);
+        groups.iter().take_while(|group| builder.add(base::ids::Hash::of(group), group)).count()
+    };
+
+    assert_eq!(takes(&[group(0..40_000), group(30_000..65_535), group(65_535..65_536)]), 2);
+    assert_eq!(takes(&[group(0..65_536)]), 0);
 }
 
 #[test]

@@ -86,6 +86,11 @@ impl Interner {
         &self.arena[start..self.ends[number]]
     }
 
+    /// Frees what only new words need.
+    pub fn without_index(self) -> Interner {
+        Interner { arena: self.arena, ends: self.ends, ..Interner::new() }
+    }
+
     pub fn memory_bytes(&self) -> usize {
         let lists = size_of_val(&*self.cache) + size_of_val(&*self.keys) + size_of_val(&*self.ends);
         self.short.memory_bytes() + self.long.memory_bytes() + self.arena.len() + lists
@@ -170,6 +175,11 @@ impl Order {
 
     pub fn len(&self) -> usize {
         self.last.words.len()
+    }
+
+    /// The interner and id of the word at each rank.
+    pub fn sorted(&self) -> &[(u32, u32)] {
+        &self.last.words
     }
 
     pub fn has_inner_ranks(&self) -> bool {

@@ -7,7 +7,9 @@
 //! A word hyphenated at a line end counts as two words here. No n-gram crosses a [record boundary](Mode::has_records).
 
 mod interner;
+mod lexicon;
 mod local;
+mod packing;
 mod partitions;
 mod slots;
 mod tally;
@@ -23,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use tally::Tally;
 use window::{Listener, Scanner};
 
+pub use lexicon::{BREAK, Lexicon, WordIds};
 pub use local::{NgramEdgeMerger, NgramThreadCounter};
 pub use partitions::{Blocks, NgramPartitions, NgramStats};
 

@@ -8,7 +8,7 @@ use crate::mode::Mode;
 use base::{RECORD_BOUNDARY, limits};
 
 /// The longest n-gram of words of this size, with its spaces, still fits in a table entry.
-const WORD_BYTES_MAX: usize = limits::WORD_BYTES_MAX / NgramLength::MAX as usize - 1;
+pub const WORD_BYTES_MAX: usize = limits::WORD_BYTES_MAX / NgramLength::MAX as usize - 1;
 
 pub trait Listener {
     /// Receives the ids of consecutive words. The first `known` are the last of the previous call: up to n − 1, or none after a break.

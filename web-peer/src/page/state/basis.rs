@@ -3,6 +3,7 @@
 use super::rows::Selected;
 use crate::page::browser::http::Fetched;
 use api::client::Request;
+use questions::Work;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -17,6 +18,8 @@ pub struct Basis {
     pub texts: Option<Ids>,
     /// Of the texts that an answer is about, by the path of its request.
     fingerprints: BTreeMap<String, String>,
+    /// Who has done the work, with the path of the request. An answer that took a job comes first.
+    pub work: Option<(String, Work)>,
 }
 
 impl Basis {
@@ -35,7 +38,7 @@ impl Basis {
 
 pub enum Change {
     Asked(String),
-    Answered { path: String, fingerprint: String },
+    Answered { path: String, about: Provenance },
     Ended(String),
     Used(Option<Ids>),
 }
@@ -55,8 +58,18 @@ impl Reducible for Basis {
                     basis.requests.remove(at);
                 }
                 basis.fingerprints.retain(|path, _| basis.requests.contains(path));
+                basis.work.take_if(|(path, _)| !basis.requests.contains(path));
             }
-            Change::Answered { path, fingerprint } => _ = basis.fingerprints.insert(path, fingerprint),
+            Change::Answered { path, about: Provenance { fingerprint, work } } => {
+                let has_better = basis
+                    .work
+                    .as_ref()
+                    .is_some_and(|(other, it)| *other != path && !it.counted_by.is_empty());
+                if let Some(work) = work.filter(|_| !has_better) {
+                    basis.work = Some((path.clone(), work));
+                }
+                basis.fingerprints.extend(fingerprint.map(|fingerprint| (path, fingerprint)));
+            }
             Change::Used(texts) => basis.texts = texts,
         }
         Rc::new(basis)
@@ -80,19 +93,20 @@ pub fn use_reported_request(path: String) {
 }
 
 #[derive(Deserialize)]
-struct Fingerprinted {
-    fingerprint: String,
+pub struct Provenance {
+    fingerprint: Option<String>,
+    work: Option<Work>,
 }
 
-/// Reports which state of the texts an answer is about.
+/// Reports which state of the texts an answer is about, and who has given it.
 #[hook]
 pub fn use_reported_answer(answer: Option<Rc<Fetched>>) {
     let reporter = use_reporter();
     use_effect_with(answer, move |answer| {
         if let Some(answer) = answer
-            && let Ok(Fingerprinted { fingerprint }) = answer.parse()
+            && let Ok(about) = answer.parse()
         {
-            reporter.dispatch(Change::Answered { path: answer.path.clone(), fingerprint });
+            reporter.dispatch(Change::Answered { path: answer.path.clone(), about });
         }
     });
 }

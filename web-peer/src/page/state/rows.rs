@@ -10,6 +10,7 @@ use node::state_machine::{Body, Document};
 use rows::labels::Label;
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use words::Mode;
 use yew::prelude::*;
 
 /// After a summary could not be fetched.
@@ -90,8 +91,14 @@ impl Selected {
 }
 
 /// The request for a summary. `field` is a name, `*` for all, or empty for none.
-pub fn summary_path(which: &str, mentioning: &str, field: &str) -> String {
-    format!("tables?{}", parameters(&[("documents", which), ("mentioning", mentioning), ("field", field)]))
+pub fn summary_path(which: &str, mentioning: &str, mode: Mode, field: &str) -> String {
+    format!("tables?{}", selection_parameters(which, mentioning, mode, &[("field", field)]))
+}
+
+/// The word rules matter only to a search.
+pub fn selection_parameters(which: &str, mentioning: &str, mode: Mode, more: &[(&str, &str)]) -> String {
+    let mode = if mentioning.is_empty() { String::new() } else { mode.to_string() };
+    parameters(&[&[("documents", which), ("mentioning", mentioning), ("mode", &mode)], more].concat())
 }
 
 /// Keeps [`Model::summary`] up to date.
@@ -99,7 +106,7 @@ pub fn summary_path(which: &str, mentioning: &str, field: &str) -> String {
 pub fn use_summary_of_room(model: &Model) {
     let controller = use_controller();
     let failures = use_state(|| 0_u32);
-    let path = if model.has_tables() { summary_path("", "", "*") } else { String::new() };
+    let path = if model.has_tables() { summary_path("", "", Mode::default(), "*") } else { String::new() };
     let fetched = use_fetched(path, model.stored_changed.wrapping_add(*failures));
 
     use_effect_with(fetched, move |fetched| {

@@ -16,3 +16,4 @@ pub mod text_checkboxes;
 pub mod typing;
 pub mod view_link;
 pub mod word_list_file;
+pub mod work;

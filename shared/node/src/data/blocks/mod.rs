@@ -91,6 +91,8 @@ pub(crate) enum BlockEvent {
     Uploaded { chunk: ChunkId, result: Result<(), BlockRefusal> },
     /// The worker has asked for the proof of a block. `None`: the block cannot be read.
     Proven { name: BlockName, proof: Option<Proof> },
+    /// The scheduler has asked for a block, to cut a part out of it.
+    Read { name: BlockName, bytes: Option<Bytes> },
 }
 
 impl Blocks {

@@ -28,6 +28,7 @@ pub(super) enum Purpose {
     Upload { chunk: ChunkId, manifest: Manifest, allowance: Allowance },
     Read { request: RequestId },
     Prove,
+    Part,
     Scrub,
     Probe,
 }
@@ -130,6 +131,11 @@ impl Blocks {
         self.get(context, name, 0, limits::BLOCK_BYTES_MAX as u32, Purpose::Prove);
     }
 
+    /// Reads and verifies a block, for a [`BlockEvent::Read`].
+    pub fn read_for_part(&mut self, context: &mut Context<'_>, name: BlockName) {
+        self.get(context, name, 0, limits::BLOCK_BYTES_MAX as u32, Purpose::Part);
+    }
+
     /// Checks that the store still answers, if tasks have been reading it for a while.
     pub fn probe(&mut self, context: &mut Context<'_>, has_tasks: bool) {
         if !self.watch.is_probe_due(has_tasks, context.now) {
@@ -207,7 +213,14 @@ impl Blocks {
             }
             Purpose::Give { to, ticket } => self.given(context, name, to, ticket, result),
             Purpose::Read { request } => self.was_read(context, name, request, result),
-            Purpose::Prove => self.proven(context, name, result),
+            Purpose::Prove => {
+                let proof = self.bytes_read(context, name, result).map(|bytes| Proof::of(&bytes));
+                self.events.push_back(BlockEvent::Proven { name, proof });
+            }
+            Purpose::Part => {
+                let bytes = self.bytes_read(context, name, result);
+                self.events.push_back(BlockEvent::Read { name, bytes });
+            }
             Purpose::Scrub => self.verified(context, name, &result),
             Purpose::Probe => {}
         }
@@ -230,13 +243,16 @@ impl Blocks {
         }
     }
 
-    fn proven(&mut self, context: &mut Context<'_>, name: BlockName, result: BlockResult) {
+    fn bytes_read(
+        &mut self,
+        context: &mut Context<'_>,
+        name: BlockName,
+        result: BlockResult,
+    ) -> Option<Bytes> {
         if let Err(error) = &result {
             self.read_failed(context, name, error);
         }
-        let proof =
-            if let Ok(BlockOutcome::Data { bytes, .. }) = result { Some(Proof::of(&bytes)) } else { None };
-        self.events.push_back(BlockEvent::Proven { name, proof });
+        if let Ok(BlockOutcome::Data { bytes, .. }) = result { Some(bytes) } else { None }
     }
 
     fn verified(&mut self, context: &mut Context<'_>, name: BlockName, result: &BlockResult) {

@@ -114,7 +114,8 @@ fn expected_worker<'a>(
     let planned = run
         .planned_worker(task)
         .filter(|_| run.has_shortcuts() && run.states[task as usize].avoid.is_none())?;
-    let node = holder_of_partial(run, map, workers, task).unwrap_or(planned);
+    let is_part = run.slice(task)?.tab.is_some();
+    let node = holder_of_partial(run, map, workers, task).filter(|_| !is_part).unwrap_or(planned);
     let worker =
         workers.get(&node).filter(|worker| run.admits(worker) && !worker.stuck && !worker.is_full)?;
     Some((node, worker))
@@ -291,6 +292,9 @@ fn candidates<'a>(
     let busy = run.running.values().filter(|running| running.task == task).map(|running| running.node);
     let busy: BTreeSet<NodeId> = busy.collect();
     let is_free = |node: &NodeId| !busy.contains(node) && !state.votes.has_voted(*node);
+    // A part that its tab does not count goes to a member whose result needs no check.
+    let is_part = run.slice(task).is_some_and(|slice| slice.tab.is_some());
+    let fits = |worker: &WorkerSlots| fits(worker) && (worker.is_entrusted || !is_part);
     let mut free: Vec<(&NodeId, &WorkerSlots)> =
         workers.iter().filter(|(node, worker)| run.admits(worker) && is_free(node) && fits(worker)).collect();
     // The worker that failed is still better than none.

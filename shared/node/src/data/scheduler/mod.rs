@@ -7,6 +7,7 @@ mod assignment;
 mod balancing;
 mod collecting;
 mod loads;
+mod parts;
 mod planner;
 mod ranges;
 mod reducing;
@@ -26,7 +27,7 @@ use super::blocks::placement::{self, Place};
 use super::tasks::{Cut, CutError};
 use super::{results, secrecy};
 use crate::api::{Event, Happening, What};
-use crate::compute::{Function, RowList, TaskOutput};
+use crate::compute::{Function, List, TaskOutput};
 use crate::config::Mutation;
 use crate::context::Context;
 use crate::contract::BlockName;
@@ -41,6 +42,7 @@ use base::ids::{JobId, Kind, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
 use collecting::Collection;
+use parts::Dispatches;
 use run::Run;
 use speeds::{Speed, Speeds};
 use std::collections::{BTreeMap, BTreeSet};
@@ -85,6 +87,7 @@ pub(crate) struct Scheduler {
     processors: Speeds,
     pub tables: TableMap,
     collections: Vec<Collection>,
+    dispatches: Dispatches,
     /// Jobs that have to be planned again, without a base.
     restarts: Vec<JobId>,
     /// Attempts up to this number may belong to the earlier layout of a job.
@@ -99,6 +102,10 @@ impl Scheduler {
     /// Requests an assignment pass, for example after a member joined or announced its holdings.
     pub fn wake(&mut self) {
         self.awake = true;
+    }
+
+    pub fn is_awake(&self) -> bool {
+        self.awake
     }
 
     /// Takes over a running job, unless it has already.
@@ -263,9 +270,17 @@ impl Scheduler {
         let Some(worker) = workers.get_mut(&node) else { return };
         let Some(run) = self.runs.get_mut(&id) else { return };
         let Some(slice) = run.slice(task) else { return };
+        worker.load += 1;
+        let lacking = assignment::bytes_to_fetch(run, map, task, node);
+        if slice.tab.is_some() && lacking > 0 && worker.shares_link() {
+            self.dispatches.attempts.push(start(run, context, task, node, 0));
+            self.watch_at.get_or_insert(context.now + WATCH_INTERVAL);
+            return;
+        }
+
         let function = slice.function(&run.job);
         let inputs = slice.inputs();
-        let row_list = slice.row_list();
+        let list = slice.list();
         let is_here = |node: &NodeId| context.is_online(*node) && !self.given_up.contains(node);
         let sources = (slice.places.iter())
             .map(|&(document, index)| {
@@ -275,12 +290,10 @@ impl Scheduler {
             })
             .collect();
 
-        worker.load += 1;
-        let lacking = assignment::bytes_to_fetch(run, map, task, node);
         let fetches = if run.moves.add(node, worker, lacking) { lacking } else { 0 };
         let attempt = start(run, context, task, node, fetches);
-        let assignment = match row_list {
-            Some(RowList(list)) => TaskMessage::AssignRows { attempt, function, list, inputs, sources },
+        let assignment = match list {
+            Some(List(list)) => TaskMessage::AssignRows { attempt, function, list, inputs, sources },
             None => assignment_of(attempt, function, inputs, sources, run.keeps_tables(context, task)),
         };
         self.order(context, node, assignment);
@@ -294,6 +307,9 @@ impl Scheduler {
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: TaskMessage) {
         self.silent.remove(&from);
         let message = secrecy::checked_answer(context, from, message);
+        if self.sets_aside(context, from, &message) {
+            return;
+        }
         if let TaskMessage::Finished { attempt, .. } | TaskMessage::Failed { attempt, .. } = &message
             && let Some(running) =
                 self.runs.get(&attempt.job).and_then(|run| run.running.get(&attempt.number))

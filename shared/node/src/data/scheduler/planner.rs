@@ -95,6 +95,10 @@ impl Planner {
         // In a small job, a task for each text lets every member take part.
         let is_small = job.documents.len() <= UNPACKED_MAX && self.cost <= limits::CHUNK_BYTES as u64;
         placing.pack(if is_small { 0 } else { placing.task_bytes_max.min(PACK_BYTES_MAX) }, &mut self.layout);
+
+        let counted = self.layout.shapes.iter().filter(|shape| **shape != Shape::InBase).count() as u64;
+        self.layout.tabs =
+            scheduler.idle_tabs(context, job, self.cost.saturating_sub(counted * DOCUMENT_COST));
         Some(std::mem::take(&mut self.layout))
     }
 

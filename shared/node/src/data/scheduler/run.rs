@@ -7,7 +7,7 @@ use super::votes::ResultVotes;
 use crate::compute::TaskOutput;
 use crate::context::Context;
 use crate::contract::BlockName;
-use crate::data::tasks::{Cut, Slice};
+use crate::data::tasks::{Cut, Slice, bytes_of};
 use crate::state_machine::{Command, Job, JobKind, JobResult, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Stage, WorkerProgress};
 use base::collections::map_of;
@@ -80,6 +80,8 @@ pub(super) struct TaskState {
     pub votes: ResultVotes,
     /// The member whose share includes this task.
     credited: Option<NodeId>,
+    /// The partial that an invited tab has reported for its part.
+    pub claim: Option<(Hash, WorkerShare)>,
     pub failures: u32,
     /// The number of attempts that timed out.
     pub timeouts: u32,
@@ -145,7 +147,8 @@ impl Run {
 
     /// A text that is stored only to be counted needs no word table.
     pub fn keeps_tables(&self, context: &Context<'_>, task: u32) -> bool {
-        let first = self.slice(task).and_then(|slice| context.state.documents.get(&slice.places.first()?.0));
+        let whole = self.slice(task).filter(|slice| slice.part.is_none());
+        let first = whole.and_then(|slice| context.state.documents.get(&slice.places.first()?.0));
         self.has_shortcuts()
             && self.job.kind == JobKind::Words
             && first.is_some_and(|text| text.expires_at.is_none())
@@ -153,7 +156,7 @@ impl Run {
 
     /// The member that the layout names for a counting task.
     pub fn planned_worker(&self, task: u32) -> Option<NodeId> {
-        self.cut.workers.as_ref()?.get(task as usize).copied()
+        self.slice(task)?.tab.or_else(|| self.cut.workers.as_ref()?.get(task as usize).copied())
     }
 
     pub fn counting_tasks(&self) -> u32 {
@@ -193,7 +196,7 @@ impl Run {
             (TaskOutput::Counted { input_bytes, .. }, Some(slice))
                 if slice.is_pack
                     || *input_bytes != slice.bytes && slice.rows.is_empty()
-                    || *input_bytes > slice.bytes =>
+                    || *input_bytes > bytes_of(&slice.blocks) =>
             {
                 Some(Err("the answer is about other bytes"))
             }
@@ -345,6 +348,8 @@ impl Run {
         let state = &mut self.states[task as usize];
         let is_first = state.holders.is_empty();
         state.holders.extend(holders);
+        let confirmed = state.claim.take().filter(|(partial, _)| Some(*partial) == state.partial);
+        let share = confirmed.map_or(share, |(_, of_tab)| of_tab);
         // A backup attempt may finish too. It adds a holder, but the progress counts once.
         if is_first {
             self.waiting.remove(&task);

@@ -3,6 +3,7 @@
 //! Counting a text is usually faster than sending it. See `docs/decisions/0015-tasks-go-where-they-finish-first.md`.
 
 use super::assignment::{WorkerSlots, Workers};
+use super::parts::PART_TIME_MAX;
 use super::run::{Run, Running};
 use crate::state_machine::JobKind;
 use base::ids::NodeId;
@@ -152,6 +153,10 @@ impl Run {
 
     /// When `holder` should repeat a task. Waiting for as long as it would need itself at most doubles the task's time.
     pub fn late_at(&self, running: &Running, holder: NodeId, now: Time) -> Option<Time> {
+        if self.slice(running.task)?.tab == Some(running.node) {
+            return Some(running.since + PART_TIME_MAX);
+        }
+
         let assumed = if self.job.kind == JobKind::Words { ASSUMED_FOR_WORDS } else { ASSUMED_FOR_NGRAMS };
         let own_time =
             self.speeds.of(holder, now).unwrap_or(assumed).time_for(self.slice(running.task)?.bytes);

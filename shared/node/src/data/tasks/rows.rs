@@ -1,7 +1,7 @@
 //! The tasks for the tables of a job, and for its single rows.
 
 use super::{Cut, Slice, TASKS_OF_A_DOCUMENT, bytes_of};
-use crate::compute::{CountedRows, RowList, task_key};
+use crate::compute::CountedRows;
 use crate::state_machine::{Document, Job, StateMachine};
 use base::ids::DocumentId;
 use base::limits;
@@ -103,15 +103,7 @@ impl Cutting<'_> {
                 continue;
             }
             if slices.last().is_none_or(|slice| slice.bytes >= self.task_bytes) {
-                let key = task_key(self.job.kind, self.job.options.mode, []);
-                slices.push(Slice {
-                    blocks: Vec::new(),
-                    places: Vec::new(),
-                    is_pack,
-                    rows: Vec::new(),
-                    bytes: 0,
-                    key,
-                });
+                slices.push(Slice { is_pack, ..Slice::empty() });
             }
 
             let Some(slice) = slices.last_mut() else { continue };
@@ -128,10 +120,7 @@ impl Cutting<'_> {
             slice.bytes = bytes_of(&slice.blocks);
         }
 
-        for slice in &mut slices {
-            let blocks = slice.blocks.iter().map(|block| &block.hash);
-            slice.key = RowList::of(&slice.rows).key(task_key(self.job.kind, self.job.options.mode, blocks));
-        }
+        slices.iter_mut().for_each(|slice| slice.set_key(self.job));
         slices
     }
 }

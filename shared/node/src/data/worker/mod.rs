@@ -8,7 +8,7 @@ mod tests;
 use super::blocks::replication::{Replication, SilentMembers};
 use super::blocks::{Blocks, User};
 use crate::compute::server::IS_BUILT_IN;
-use crate::compute::{Function, Reduced, RowList, TaskOutput, receipt_bytes};
+use crate::compute::{Function, List, Reduced, TaskOutput, receipt_bytes};
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, ComputeTask, Ticket};
 use crate::wire::peer::{Attempt, BlockRefusal, Manifest, TaskFailure, TaskMessage};
@@ -51,8 +51,8 @@ struct Task {
     function: Function,
     inputs: Vec<BlockName>,
     sources: Vec<Vec<NodeId>>,
-    /// The first input of a task about rows. It came with the assignment, so no member is asked for it.
-    row_list: Option<RowList>,
+    /// The first input of a task about rows or a part. It came with the assignment, so no member is asked for it.
+    list: Option<List>,
     phase: Phase,
     refetches: u32,
     /// The pool was asked to cancel it.
@@ -114,11 +114,11 @@ impl Worker {
                 self.assign(context, blocks, task);
             }
             TaskMessage::AssignRows { attempt, function, list, mut inputs, mut sources } => {
-                let list = RowList(list);
+                let list = List(list);
                 inputs.insert(0, list.name());
                 sources.insert(0, Vec::new());
                 let mut task = Task::new(attempt, from, function, inputs, sources);
-                task.row_list = Some(list);
+                task.list = Some(list);
                 self.assign(context, blocks, task);
             }
             TaskMessage::Cancel { attempt } => {
@@ -214,7 +214,7 @@ impl Worker {
             return;
         }
         task.phase = Phase::Fetching(missing.keys().copied().collect());
-        if let Some(list) = &task.row_list
+        if let Some(list) = &task.list
             && missing.remove(&list.name()).is_some()
         {
             blocks.keep_input(context, list.name(), list.0.clone());
@@ -554,7 +554,7 @@ impl Task {
             function,
             inputs,
             sources,
-            row_list: None,
+            list: None,
             phase: Phase::Ready,
             refetches: 0,
             is_cancelled: false,

@@ -195,7 +195,7 @@ fn computed(story: &mut Story, result: Result<TaskOutput, ComputeError>) {
 fn the_list_of_a_tasks_rows_is_stored_first_and_again_if_it_is_lost() {
     let mut story = Story::new();
     story.blocks.written(text(1), 10, story.desk.env.now);
-    let list = RowList::of(&[CountedRows { text_blocks: 1, column_blocks: 0, offsets: vec![3] }]);
+    let list = List::of_rows(&[CountedRows { text_blocks: 1, column_blocks: 0, offsets: vec![3] }]);
     let function = Function::CountPack { kind: JobKind::Words, mode: Mode::Ascii, key: Hash::of(b"key") };
     let (inputs, sources) = (vec![text(1)], vec![Vec::new()]);
     let attempt = attempt(1, 1);

@@ -59,6 +59,7 @@ pub fn use_selected<R: Clone + PartialEq + 'static>(
     revision: R,
 ) -> Option<Ids> {
     let asked = use_mut_ref(|| 0);
+    let mode = *use_mode();
     let has_tables = model.has_tables();
     let has_search = !mentioning.is_empty();
     // With tables, all texts and those of a count are known from the summary, which follows the room.
@@ -86,7 +87,7 @@ pub fn use_selected<R: Clone + PartialEq + 'static>(
     let listed = use_revised::<ListedTexts>(path.unwrap_or_default(), revision);
     let path = (is_asked && is_summarised).then(|| {
         let counted = job.map(|job| written(&job.documents.iter().copied().collect()));
-        summary_path(counted.as_deref().unwrap_or(which), mentioning, "")
+        summary_path(counted.as_deref().unwrap_or(which), mentioning, mode, "")
     });
     let summarised = use_revised::<TableSummary>(path.unwrap_or_default(), revision);
 

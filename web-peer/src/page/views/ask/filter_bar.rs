@@ -11,6 +11,7 @@ use crate::page::state::request::given;
 use crate::page::state::rows::summary_path;
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
+use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::markup::{quoting, value_in, value_of, warning};
 use crate::page::widgets::popover::{Popover, close_menu};
 use crate::page::widgets::text_checkboxes::Ticks;
@@ -283,7 +284,8 @@ fn Menu(props: &MenuProps) -> Html {
 #[hook]
 fn use_singles_among(values: &[&Value]) -> Option<BTreeSet<DocumentId>> {
     let mentioning = use_mentioning();
-    let path = given(&mentioning.0).map(|search| summary_path(&all_of(values), &search, ""));
+    let mode = *use_mode();
+    let path = given(&mentioning.0).map(|search| summary_path(&all_of(values), &search, mode, ""));
     match use_answer::<TableSummary>(path.unwrap_or_default()).as_deref() {
         Some(Ok(summary)) => Some(summary.documents.iter().copied().collect()),
         _ => passing(values.iter().copied()),
@@ -391,10 +393,11 @@ fn Range(props: &ControlProps) -> Html {
 #[hook]
 fn use_rows_by_value(field: &Field, selection: &str) -> Rc<Option<BTreeMap<ValueKey, usize>>> {
     let mentioning = use_mentioning();
+    let mode = *use_mode();
     let is_narrowed = !selection.is_empty() || !mentioning.0.is_empty();
     let is_needed = is_narrowed && field.every().iter().any(|value| value.rows > 0);
     let answer = use_answer::<TableSummary>(if is_needed {
-        summary_path(selection, &mentioning.0, &field.name)
+        summary_path(selection, &mentioning.0, mode, &field.name)
     } else {
         String::new()
     });

@@ -57,6 +57,7 @@ use crate::page::widgets::delay::Later;
 use crate::page::widgets::export;
 use crate::page::widgets::popover::Popover;
 use crate::page::widgets::rules_form::Rules;
+use crate::page::widgets::work::work_line;
 use about::{Described, use_about, use_selection};
 use base::ids::{DocumentId, JobId};
 use filter_bar::{CurrentFilter, use_filter};
@@ -245,6 +246,9 @@ pub fn Ask(props: &ModelProps) -> Html {
                         }
                     </ContextProvider<Reporter>>
                 </div>
+                if let Some((_, work)) = basis.work.as_ref().filter(|_| model.shown_question().is_some()) {
+                    { work_line(work, work.summary()) }
+                }
                 <details id="method">
                     <summary>{ format!("Counted with {}. Change the rules, or cite this", sentences::mode(counted_in)) }</summary>
                     <Rules />

@@ -6,11 +6,13 @@ use super::hits::use_hits;
 use super::tabs::marking;
 use crate::page::browser::address;
 use crate::page::browser::format::{count, plural};
-use crate::page::browser::http::{parameters, use_fetched};
+use crate::page::browser::http::use_fetched;
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::Model;
 use crate::page::state::question::Question;
 use crate::page::state::request::{Options, given};
+use crate::page::state::rows::selection_parameters;
+use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::export::{self, Pages};
 use crate::page::widgets::markup::{quoting, value_of};
 use api::{DocumentList, DocumentView};
@@ -61,12 +63,8 @@ pub fn Rows(Props { model, texts, mentioning, marked, among, on_ask }: &Props) -
     // The earlier page stays until the next one has arrived.
     let sort = order.as_ref().map_or("", |order| &order.field);
     let descending = if order.as_ref().is_some_and(|order| order.is_descending) { "true" } else { "" };
-    let selection = parameters(&[
-        ("documents", texts),
-        ("mentioning", mentioning),
-        ("sort", sort),
-        ("descending", descending),
-    ]);
+    let selection =
+        selection_parameters(texts, mentioning, *use_mode(), &[("sort", sort), ("descending", descending)]);
     let path = format!("rows?limit={PAGE_ROWS}&offset={}&{selection}", *page * PAGE_ROWS);
     let answer = use_fetched(path, model.stored_changed).map(|fetched| fetched.answer::<DocumentList>());
     let listed = answer.iter().flat_map(|answer| &**answer).flat_map(|list| &list.documents);

@@ -146,7 +146,7 @@ pub fn Cluster(props: &ModelProps) -> Html {
             <div id="helpers">
                 <h3>{ match others.len() as u64 {
                     0 => "All members that are online are listed above".to_owned(),
-                    more => format!("{} with counting", plural(more, "more member helps", "more members help")),
+                    more => format!("{} online without a vote", plural(more, "more member is", "more members are")),
                 } }</h3>
                 <ul>{ for others.iter().map(|member| html! { <li key={member.node.to_string()}>{ name(model, member) }</li> }) }</ul>
             </div>

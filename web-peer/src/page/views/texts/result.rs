@@ -14,9 +14,11 @@ use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::{HiddenWords, filters, use_waits_for_language};
 use crate::page::widgets::markup::{headings, numbers, warning};
 use crate::page::widgets::typing::use_typed;
+use crate::page::widgets::work::work_line;
 use bridge::files::TextsOfJob;
 use measures::per_million;
-use node::state_machine::{Job, JobResult, JobState};
+use node::state_machine::{Job, JobResult, JobState, WorkerShare};
+use questions::Work;
 use std::rc::Rc;
 use tables::{Cell, Sheet};
 use yew::prelude::*;
@@ -61,6 +63,7 @@ pub fn ResultView(props: &Props) -> Html {
             } else {
                 <MostFrequent job={props.job.clone()} result={props.result.clone()} name={props.name.clone()} on_word={props.on_word.clone()} />
             }
+            { workers }
             <OtherTotals job={props.job.clone()} texts={props.texts.clone()} />
             if !props.result.documents.is_empty() {
                 <details id="per-document">
@@ -68,10 +71,6 @@ pub fn ResultView(props: &Props) -> Html {
                     <Later>{ by_text }</Later>
                 </details>
             }
-            <details>
-                <summary>{ format!("Counted by {} in {}", plural(props.result.workers.len() as u64, "member", "members"), seconds(props.result.micros)) }</summary>
-                <Later>{ workers }</Later>
-            </details>
             if !is_hidden {
                 <details>
                     <summary>{ "Words by first letter" }</summary>
@@ -239,21 +238,9 @@ fn by_text(entries: &str, texts: &TextsOfJob, totals: &[words::Totals], folder: 
     }
 }
 
-fn workers(JobResult { workers, .. }: &JobResult) -> Html {
-    let all = workers.iter().map(|worker| worker.bytes).sum();
-    html! {
-        <table id="workers">
-            <thead><tr>{ headings(&["Member"], &["Tasks", "Text", "Share"]) }</tr></thead>
-            <tbody>
-                { for workers.iter().map(|worker| html! {
-                    <tr data-kind={worker.kind.to_string()}>
-                        <th scope="row">
-                            <bdi>{ worker.name.clone() }</bdi><span class="quiet">{ format!(" {}", worker.kind) }</span>
-                        </th>
-                        { numbers(&[worker.tasks.to_string(), bytes(worker.bytes), percent(worker.bytes, all)]) }
-                    </tr>
-                }) }
-            </tbody>
-        </table>
-    }
+fn workers(result: &JobResult) -> Html {
+    let work =
+        Work { answered_by: None, counted_by: result.workers.iter().map(WorkerShare::report).collect() };
+    let line = work.counters().map(|counters| format!("{counters} in {}", seconds(result.micros)));
+    line.map(|line| work_line(&work, line)).unwrap_or_default()
 }

@@ -1,0 +1,160 @@
+//! Does for rows what their [word tables](crate::storage::RowTables) allow without their texts.
+
+mod lists;
+mod marks;
+
+use super::Execution;
+use super::finder::{Finder, Wanted};
+use crate::storage::row_tables::{Place, RunId};
+use crate::storage::{RowTables, Store};
+use crate::tasks::{Frequencies, Measure, Pick, Task, Terms, Words};
+use crate::{Error, Texts};
+use marks::{Marks, Sieve};
+use parking_lot::Mutex;
+use search::Query;
+use std::collections::BTreeMap;
+use words::Lexicon;
+
+/// The groups that have selected rows and a table.
+pub struct TabledRows<'a> {
+    tables: &'a RowTables,
+    texts: &'a Texts,
+    /// By run: the number of each group, and that of its first row in the run.
+    runs: BTreeMap<usize, Vec<(usize, u32)>>,
+}
+
+impl<'a> TabledRows<'a> {
+    /// Takes out of `groups` those that have a table.
+    pub fn take(tables: &'a RowTables, store: &dyn Store, texts: &'a Texts, groups: &mut Vec<usize>) -> Self {
+        let mut runs: BTreeMap<usize, Vec<_>> = BTreeMap::new();
+        groups.retain(|group| {
+            let place = store.group_key(*group).and_then(|key| tables.place(key));
+            place.inspect(|&Place { run, first_row }| runs.entry(run).or_default().push((*group, first_row)));
+            place.is_none()
+        });
+        TabledRows { tables, texts, runs }
+    }
+}
+
+/// What one pass over the ids looks for.
+struct Lookup<'a> {
+    terms: &'a Terms,
+    length: u8,
+    rejoins: bool,
+    /// Whether it tallies every row with its size, or else only the hits.
+    measures: bool,
+}
+
+impl<T: Task> Execution<'_, T> {
+    /// Brings the words of the rows to the task. Returns the rows, by group, that may have hits of its searches.
+    pub(super) fn visit_tabled(&self, rows: &TabledRows<'_>) -> Result<BTreeMap<usize, Vec<Pick>>, Error> {
+        if rows.runs.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        let work = self.work;
+        let length = work.length;
+        match work.needs.words {
+            Words::All => self.list_tabled(rows)?,
+            Words::Counted(terms) => {
+                self.tally_tabled(rows, &Lookup { terms, length, rejoins: length == 1, measures: true })?;
+            }
+            Words::Searched { terms, measure, .. } if measure == Measure::Always || !terms.is_empty() => {
+                self.tally_tabled(rows, &Lookup { terms, length, rejoins: false, measures: true })?;
+            }
+            Words::Nothing | Words::Searched { .. } => {}
+        }
+
+        if !work.single_words.is_empty() {
+            let terms = &matching_terms(&rows.tables.lexicon, &work.single_words);
+            self.tally_tabled(rows, &Lookup { terms, length: 1, rejoins: false, measures: false })?;
+        }
+        if work.queries.is_empty() { Ok(BTreeMap::new()) } else { self.sift_tabled(rows) }
+    }
+
+    /// Threads take runs in turn. `visit` gets the number of each, and its groups.
+    fn for_each_run(
+        &self,
+        rows: &TabledRows<'_>,
+        visit: &(dyn Fn(usize, &[(usize, u32)]) -> Result<(), Error> + Sync),
+    ) -> Result<(), Error> {
+        let machine = self.corpus.machine();
+        let rest = Mutex::new(rows.runs.iter());
+        let next = || rest.lock().next();
+        machine.on_threads(machine.threads().min(rows.runs.len()), &|| {
+            while let Some((run, groups)) = next() {
+                machine.budget().checkpoint()?;
+                visit(*run, groups)?;
+            }
+            Ok(())
+        })
+    }
+
+    fn tally_tabled(&self, rows: &TabledRows<'_>, lookup: &Lookup<'_>) -> Result<(), Error> {
+        let lexicon = &rows.tables.lexicon;
+        let wanted = Wanted::new(self.work.mode, lookup.length, lookup.terms);
+        let marks = Marks::new(lexicon, &wanted, lookup.terms, lookup.length);
+
+        let finders = search::Pool::default();
+        self.for_each_run(rows, &|run, groups| {
+            let run = &rows.tables.runs[run];
+            let mut reader = marks.reader(run);
+            let mut tally = |finder: &mut Finder, findings: &mut T::Findings| {
+                for &(group, first_row) in groups {
+                    for pick in rows.texts.picks_of_group(group, self.classes) {
+                        let ids = run.table.row(first_row + pick.position, lookup.rejoins);
+                        let numbers = reader.numbers(ids);
+                        if lookup.measures || !numbers.is_empty() {
+                            let units = if lookup.measures { run.table.units(ids, lookup.length) } else { 0 };
+                            finder.add_numbers(&wanted, units, numbers);
+                            finder.end(pick, &mut |row: Frequencies<'_>| self.work.task.tally(row, findings));
+                        }
+                    }
+                }
+                Ok(())
+            };
+            self.shares
+                .with(|findings| finders.with(|| Finder::new(&wanted), |finder| tally(finder, findings)))
+        })
+    }
+
+    fn sift_tabled(&self, rows: &TabledRows<'_>) -> Result<BTreeMap<usize, Vec<Pick>>, Error> {
+        let sieve = Sieve::of_queries(&rows.tables.lexicon, &self.work.queries);
+        let found = Mutex::new(BTreeMap::new());
+        self.for_each_run(rows, &|run, groups| {
+            let run = &rows.tables.runs[run];
+            let sieve = sieve.as_ref().map(|sieve| sieve.of_run(run));
+            let passes = |ids: &[RunId]| sieve.as_ref().is_none_or(|sieve| sieve.passes(ids));
+
+            for &(group, first_row) in groups {
+                let picks = rows.texts.picks_of_group(group, self.classes);
+                let picks: Vec<Pick> =
+                    picks.filter(|it| passes(run.table.row(first_row + it.position, false))).collect();
+                if !picks.is_empty() {
+                    found.lock().insert(group, picks);
+                }
+            }
+            Ok(())
+        })?;
+        Ok(found.into_inner())
+    }
+}
+
+/// The ids of the words that a query of one word finds.
+fn matching_ids(lexicon: &Lexicon, query: &Query) -> Vec<u32> {
+    let plain: Option<Vec<Vec<u8>>> = query.plain_words().concat().into_iter().collect();
+    let Some(plain) = plain else {
+        return (0..lexicon.len() as u32).filter(|id| query.matches_word(lexicon.word(*id))).collect();
+    };
+    let mut ids: Vec<u32> = plain.iter().filter_map(|word| lexicon.find(word)).collect();
+    ids.sort_unstable();
+    ids.dedup();
+    ids
+}
+
+fn matching_terms(lexicon: &Lexicon, single_words: &[(Query, u32)]) -> Terms {
+    let mut terms = Terms::default();
+    for (query, term) in single_words {
+        matching_ids(lexicon, query).into_iter().for_each(|id| terms.push(lexicon.word(id), *term));
+    }
+    terms
+}
