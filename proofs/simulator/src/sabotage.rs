@@ -226,10 +226,12 @@ impl Sabotage {
     }
 
     pub fn needs_slow_run(self) -> bool {
-        matches!(
-            self.rule,
-            Rule::Pacing(..) | Rule::Progress(..) | Rule::Broker(broker::Mutation::LossesAreUntold)
-        )
+        matches!(self.rule, Rule::Pacing(..) | Rule::Progress(..))
+    }
+
+    /// Whether it only makes the cluster slow.
+    pub fn is_about_speed(self) -> bool {
+        self.needs_slow_run() || self.rule == Rule::Broker(broker::Mutation::LossesAreUntold)
     }
 
     pub(crate) fn needs_script(self) -> bool {

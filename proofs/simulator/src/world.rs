@@ -581,9 +581,7 @@ impl World {
                 if HAS_SLOW_RUNS && self.is_slow {
                     self.use_steadily()?;
                 }
-                if HAS_SLOW_RUNS {
-                    self.lose_a_frame()?;
-                }
+                self.lose_a_frame()?;
                 self.failover = self.fail_over()?;
                 self.check_disks().and_then(|()| self.judge()).map(ControlFlow::Break)
             }

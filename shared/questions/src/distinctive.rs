@@ -1,5 +1,7 @@
 //! The keywords of each text, part or group, compared with all the others.
 
+mod sums;
+
 use crate::report::{Block, counted, row};
 use crate::{Answer, Corpus, Error, ErrorKind, Hidden, Options, Question, check_range};
 use corpus::tasks::{ClassKeyword, Lists, Range, Ranges, Terms};
@@ -7,8 +9,9 @@ use corpus::{Budget, Classes, Group, NONE, Pace, ROW_BYTES};
 use measures::{Comparison, Keyness, Keyword, Keywords, Part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use sums::Sums;
 use tables::Sheet;
-use words::{Entry, Mode, Table, WordMap};
+use words::{Entry, Mode, Table};
 
 const TOP_MAX: usize = 1000;
 
@@ -167,22 +170,15 @@ impl Distinctive {
     ) -> Result<Vec<Found>, Error> {
         // Like is compared with like: the texts without the field, which come last, are no reference for two values or more.
         let apart = groups.iter().position(|(value, _)| value.is_none()).filter(|_| groups.len() > 2);
-        let mut all = WordMap::default();
-        let mut total = 0;
-        for list in &lists[..apart.unwrap_or(lists.len())] {
-            corpus.budget().checkpoint()?;
-            all.add_table(list);
-            total += list.totals().total;
-        }
+        let mut all = Sums::of(&lists[..apart.unwrap_or(lists.len())], corpus)?;
 
         let mut held: usize = lists.iter().map(|list| list.as_bytes().len()).sum();
         let mut found = Vec::new();
-        for (group, list) in lists.into_iter().enumerate() {
+        for (group, list) in lists.iter().enumerate() {
             if Some(group) == apart {
-                all.add_table(&list);
-                total += list.totals().total;
+                all = Sums::of(&lists, corpus)?;
             }
-            let best = self.keywords_of(&list, &all, total, hidden, corpus.budget())?;
+            let best = self.keywords_of(list, &all, hidden, corpus.budget())?;
             held += best.len() * ROW_BYTES;
             corpus.check_memory(held)?;
             found.extend(best.into_iter().map(|keyword| (group, keyword)));
@@ -190,30 +186,30 @@ impl Distinctive {
         Ok(found)
     }
 
-    /// The keywords of one group. `all` and `total` are of all groups, this one included.
+    /// The keywords of one group. `all` includes it.
     fn keywords_of(
         &self,
         group: &Table,
-        all: &WordMap,
-        total: u64,
+        all: &Sums,
         hidden: &Hidden,
         budget: &dyn Budget,
     ) -> Result<Vec<Keyword<String>>, Error> {
         let words_here = group.totals().total;
-        let words_there = total - words_here;
+        let words_there = all.total - words_here;
         let mut significant = Keywords::new([words_here, words_there], 0, self.top);
         let mut exclusive = Vec::new();
 
         // A group may be too short to reach a checkpoint of its own.
         budget.checkpoint()?;
         let pace = Pace::new(budget);
+        let mut sum_of = all.in_order();
         let mut entries = group.entries();
         while let Some(Entry { word, count: here, .. }) = entries.next_entry() {
             pace.step()?;
             if here < self.min || hidden.hides(word) {
                 continue;
             }
-            let there = all.count(word) - here;
+            let there = sum_of(word) - here;
             let word = || String::from_utf8_lossy(word).into_owned();
             if !self.exclusive {
                 significant.offer([here, there], word);

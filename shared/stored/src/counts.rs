@@ -58,9 +58,7 @@ impl Selected {
         if !self.has_rows() {
             return !self.documents.is_empty();
         }
-        let rows = (0..).zip(&self.rows).filter(|(_, is_selected)| **is_selected);
-        self.length > 1
-            && rows.map(|(slot, _)| u64::from(self.tables.rows.length(slot))).sum::<u64>() > PHRASES_BYTES_MAX
+        self.length > 1 && self.tables.rows.bytes(&self.rows) > PHRASES_BYTES_MAX
     }
 
     /// Whether deleted rows of their tables wait to be erased. A job would hold that up.

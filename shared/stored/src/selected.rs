@@ -316,11 +316,12 @@ impl Selected {
             parts.extend(text.id.as_bytes());
             parts.extend(text.blocks.iter().flat_map(|block| *block.hash.as_bytes()));
         }
-        parts.extend(self.tables.rows.digest(&|slot| self.rows[slot]).as_bytes());
 
         // Names and fields decide the order and the groups of an answer.
         parts.extend(node::fingerprint(&mut self.documents.iter(), &self.fields).as_bytes());
-        parts.extend(self.tables.rows.fingerprint(&self.rows).to_le_bytes());
+        if self.has_rows() {
+            parts.extend(self.tables.rows.digest(&self.rows).to_le_bytes());
+        }
         let hash = Hash::of(&parts);
         JobId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
     }

@@ -11,7 +11,7 @@ fn the_rules_are_the_simulators_sabotages() {
     let mut ours: Vec<&str> = RULES.iter().map(|rule| rule.name).collect();
     // The lab has no slow runs and no tables.
     let shown =
-        Sabotage::all().iter().filter(|sabotage| !sabotage.needs_slow_run() && !sabotage.needs_tables());
+        Sabotage::all().iter().filter(|sabotage| !sabotage.is_about_speed() && !sabotage.needs_tables());
     let mut theirs: Vec<&str> = shown.map(|sabotage| sabotage.name).collect();
     ours.sort_unstable();
     theirs.sort_unstable();

@@ -340,19 +340,20 @@ fn a_count_that_lacks_a_revived_version_is_not_kept() {
 }
 
 #[test]
-fn a_table_stands_for_a_revived_version_only_once_it_is_tidied() {
+fn a_job_counts_a_table_with_a_revived_version_only_once_it_is_tidied() {
     tell(async |link| {
         import(&link, &[row(1, 0), row(2, 0)]).await;
         let (_, ids) = import(&link, &[row(1, 1), row(2, 0)]).await;
-        let whole_tables = async || {
+        let gets_job = async || {
             let catalogue = catalogue(&link).await;
-            let mut chosen = catalogue.choose("", Stored::Once).unwrap();
-            chosen.take_whole_tables(&catalogue.tables, Stored::Once).len()
+            let texts = catalogue.selected(catalogue.choose("", Stored::Once).unwrap(), words::Mode::Words);
+            let purpose = stored::counts::Purpose::Question;
+            stored::counts::start(&link, &catalogue, Vec::new(), &texts, purpose).await.unwrap().is_some()
         };
 
         delete(&link, ids[0]).await;
-        assert_eq!(whole_tables().await, 0);
+        assert!(!gets_job().await);
         tidy(&link).await;
-        assert_eq!(whole_tables().await, 1);
+        assert!(gets_job().await);
     });
 }

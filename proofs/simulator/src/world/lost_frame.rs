@@ -28,6 +28,8 @@ impl World {
             return Ok(());
         };
 
+        // The other clients know nothing of this key.
+        self.steady_replies.get_or_insert_default();
         let written = self.applied_by(leader).next();
         let end = self.engine.now + REPAIR_MAX;
         let put = Input::request(OF_THE_DRIVER, put_request(0, VALUE_BYTES as u64));

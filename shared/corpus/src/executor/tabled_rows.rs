@@ -6,10 +6,10 @@ mod marks;
 use super::Execution;
 use super::finder::{Finder, Wanted};
 use crate::storage::row_tables::{Place, RunId};
-use crate::storage::{RowTables, Store};
+use crate::storage::{RowTables, RunTable, Store};
 use crate::tasks::{Frequencies, Measure, Pick, Task, Terms, Words};
 use crate::{Error, Texts};
-use marks::{Marks, Sieve};
+use marks::{Marks, RunSieve, Sieve};
 use parking_lot::Mutex;
 use search::Query;
 use std::collections::BTreeMap;
@@ -89,6 +89,26 @@ impl<T: Task> Execution<'_, T> {
         })
     }
 
+    /// The selected rows of a group, each with whether its ids have to be read. `few_ids` can rule that out.
+    fn candidates(
+        &self,
+        rows: &TabledRows<'_>,
+        table: &RunTable,
+        (group, first_row): (usize, u32),
+        few_ids: Option<&[RunId]>,
+    ) -> impl Iterator<Item = (Pick, bool)> + use<T> {
+        let picks: Vec<Pick> = rows.texts.picks_of_group(group, self.classes).collect();
+        let all = first_row..first_row + rows.texts.list().slots_of(group).len() as u32;
+        if few_ids.is_none() && picks.len() < all.len() {
+            table.preload(picks.iter().map(|pick| first_row + pick.position));
+        }
+
+        let found = few_ids.map(|ids| table.rows_with(all, ids));
+        picks
+            .into_iter()
+            .map(move |pick| (pick, found.as_ref().is_none_or(|found| found[pick.position as usize])))
+    }
+
     fn tally_tabled(&self, rows: &TabledRows<'_>, lookup: &Lookup<'_>) -> Result<(), Error> {
         let lexicon = &rows.tables.lexicon;
         let wanted = Wanted::new(self.work.mode, lookup.length, lookup.terms);
@@ -100,9 +120,11 @@ impl<T: Task> Execution<'_, T> {
             let mut reader = marks.reader(run);
             let mut tally = |finder: &mut Finder, findings: &mut T::Findings| {
                 for &(group, first_row) in groups {
-                    for pick in rows.texts.picks_of_group(group, self.classes) {
+                    for (pick, is_candidate) in
+                        self.candidates(rows, &run.table, (group, first_row), reader.few_ids())
+                    {
                         let ids = run.table.row(first_row + pick.position, lookup.rejoins);
-                        let numbers = reader.numbers(ids);
+                        let numbers = if is_candidate { reader.numbers(ids) } else { &[] };
                         if lookup.measures || !numbers.is_empty() {
                             let units = if lookup.measures { run.table.units(ids, lookup.length) } else { 0 };
                             finder.add_numbers(&wanted, units, numbers);
@@ -123,12 +145,18 @@ impl<T: Task> Execution<'_, T> {
         self.for_each_run(rows, &|run, groups| {
             let run = &rows.tables.runs[run];
             let sieve = sieve.as_ref().map(|sieve| sieve.of_run(run));
-            let passes = |ids: &[RunId]| sieve.as_ref().is_none_or(|sieve| sieve.passes(ids));
+            let sieve = sieve.as_ref();
 
             for &(group, first_row) in groups {
-                let picks = rows.texts.picks_of_group(group, self.classes);
-                let picks: Vec<Pick> =
-                    picks.filter(|it| passes(run.table.row(first_row + it.position, false))).collect();
+                let mut picks = Vec::new();
+                for (pick, is_candidate) in
+                    self.candidates(rows, &run.table, (group, first_row), sieve.and_then(RunSieve::few_ids))
+                {
+                    let ids = || run.table.row(first_row + pick.position, false);
+                    picks.extend(
+                        (is_candidate && sieve.is_none_or(|sieve| sieve.passes(ids()))).then_some(pick),
+                    );
+                }
                 if !picks.is_empty() {
                     found.lock().insert(group, picks);
                 }

@@ -7,7 +7,7 @@ use base::ids::{DocumentId, Hash};
 use base::paths::last_part;
 use base::time::Time;
 use parking_lot::Mutex;
-use rows::{Column, Columns, Dictionary, Digest, Retired, Row, Table, row_id};
+use rows::{Column, Columns, Dictionary, Digest, Retired, Row, Table};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
@@ -67,6 +67,7 @@ pub struct RowList {
     standings: Vec<Standing>,
     order: OnceLock<Vec<Slot>>,
     copies: OnceLock<Vec<copies::Copy>>,
+    fingerprints: OnceLock<Vec<u64>>,
     columns: Mutex<Vec<(String, Arc<Column>)>>,
 }
 
@@ -173,65 +174,64 @@ impl RowList {
         &self.tables[table].table.groups[group].columns
     }
 
-    /// Of the ids of the selected rows, however those are divided into groups.
-    pub fn digest(&self, is_selected: &impl Fn(usize) -> bool) -> Hash {
-        let mut runs: Vec<(DocumentId, Range<u32>)> = Vec::new();
-        for place in &self.groups {
-            let table = &self.tables[place.table].table;
-            let group = &table.groups[place.group];
-            let offsets =
-                group.columns.offsets.iter().zip(place.first..).filter(|(_, slot)| is_selected(*slot));
-            for serial in offsets.map(|(offset, _)| group.record.first + offset) {
-                match runs.last_mut() {
-                    Some((id, run)) if run.end == serial && *id == table.id => run.end += 1,
-                    _ => runs.push((table.id, serial..serial + 1)),
-                }
-            }
-        }
-
-        let mut bytes = Vec::with_capacity(runs.len() * size_of::<(DocumentId, u32)>());
-        for (table, run) in runs {
-            bytes.extend_from_slice(row_id(table, run.start).as_bytes());
-            bytes.extend_from_slice(&(run.len() as u32).to_le_bytes());
-        }
-        Hash::of(&bytes)
-    }
-
-    /// Changes with the text, the name or a field of any selected row, but not with its id. Saved answers store it.
-    pub fn fingerprint(&self, selected: &[bool]) -> u64 {
-        let of = |parts: &[&str]| Digest::of_text(Hash::of(parts.join("\0").as_bytes()));
+    /// Changes with the id, the text, the name or a field of any selected row, but not with their division into groups.
+    pub fn digest(&self, selected: &[bool]) -> u64 {
+        const ODD: u64 = 0x9e37_79b9_7f4a_7c15;
         let mut sum = 0u64;
         for (number, place) in self.groups.iter().enumerate() {
             let table = &self.tables[place.table].table;
             let group = &table.groups[place.group];
-            let file = of(&[&table.name]);
-            let of_table =
-                table.fields.iter().fold(0u64, |sum, (name, value)| sum.wrapping_add(of(&[name, value])));
-            let digests = |name: &str, column: &Column| {
-                column.values.iter().map(|value| of(&[name, value])).collect::<Vec<u64>>()
-            };
-            let typed: Vec<_> =
-                group.columns.typed.iter().map(|(name, column)| (column, digests(name, column))).collect();
+            let first =
+                Digest::of_text(Hash::of(table.id.as_bytes())).wrapping_add(group.record.first.into());
 
-            for (row, _) in
-                selected[self.slots_of(number)].iter().enumerate().filter(|(_, is_selected)| **is_selected)
-            {
-                let Digest { text, cells } = group.columns.digests[row];
-                let name = group
-                    .columns
-                    .names
-                    .get(row)
-                    .map_or(file.wrapping_add(group.number(row).into()), |name| of(&[name]));
-                let typed = typed
-                    .iter()
-                    .filter_map(|(column, digests)| Some(digests[column.code(row).checked_sub(1)? as usize]));
-                let fields = typed.fold(cells.wrapping_add(of_table), u64::wrapping_add);
-                // The products tie a row's fields and name to its text.
-                sum = sum
-                    .wrapping_add((text | 1).wrapping_mul(name.rotate_left(17) ^ fields).wrapping_add(text));
+            let slots = self.slots_of(number);
+            let rows = self.fingerprints()[slots.clone()].iter().zip(&selected[slots]);
+            for ((fingerprint, is_selected), offset) in rows.zip(&group.columns.offsets) {
+                let both = fingerprint ^ first.wrapping_add((*offset).into()).wrapping_mul(ODD);
+                sum = sum.wrapping_add((both ^ both >> 32).wrapping_mul(ODD * u64::from(*is_selected)));
             }
         }
         sum
+    }
+
+    /// Changes with the text, the name or a field of any selected row, but not with its id. Saved answers store it.
+    pub fn fingerprint(&self, selected: &[bool]) -> u64 {
+        let rows = self.fingerprints().iter().zip(selected);
+        rows.fold(0, |sum, (own, is_selected)| sum.wrapping_add(own * u64::from(*is_selected)))
+    }
+
+    /// By slot.
+    fn fingerprints(&self) -> &[u64] {
+        self.fingerprints.get_or_init(|| {
+            let mut all = Vec::with_capacity(self.len());
+            self.groups.iter().for_each(|place| self.add_fingerprints(place, &mut all));
+            all
+        })
+    }
+
+    fn add_fingerprints(&self, place: &GroupPlace, all: &mut Vec<u64>) {
+        let of = |parts: &[&str]| Digest::of_text(Hash::of(parts.join("\0").as_bytes()));
+        let table = &self.tables[place.table].table;
+        let group = &table.groups[place.group];
+        let file = of(&[&table.name]);
+        let of_table =
+            table.fields.iter().fold(0u64, |sum, (name, value)| sum.wrapping_add(of(&[name, value])));
+        let digests = |name: &str, column: &Column| {
+            column.values.iter().map(|value| of(&[name, value])).collect::<Vec<u64>>()
+        };
+        let typed: Vec<_> =
+            group.columns.typed.iter().map(|(name, column)| (column, digests(name, column))).collect();
+
+        for (row, &Digest { text, cells }) in group.columns.digests.iter().enumerate() {
+            let name = group.columns.names.get(row);
+            let name = name.map_or(file.wrapping_add(group.number(row).into()), |name| of(&[name]));
+            let typed = typed
+                .iter()
+                .filter_map(|(column, digests)| Some(digests[column.code(row).checked_sub(1)? as usize]));
+            let fields = typed.fold(cells.wrapping_add(of_table), u64::wrapping_add);
+            // The product ties a row's fields and name to its text.
+            all.push((text | 1).wrapping_mul(name.rotate_left(17) ^ fields).wrapping_add(text));
+        }
     }
 
     /// The slots of a group's rows.
@@ -290,6 +290,15 @@ impl RowList {
     pub fn length(&self, slot: Slot) -> u32 {
         let (table, row) = self.row(slot);
         table.columns(row).lengths[row.position as usize]
+    }
+
+    /// The size of the selected rows' texts.
+    pub fn bytes(&self, selected: &[bool]) -> u64 {
+        let of_group = |group: usize| {
+            let rows = self.columns(group).lengths.iter().zip(&selected[self.slots_of(group)]);
+            rows.map(|(length, is_selected)| u64::from(length * u32::from(*is_selected))).sum::<u64>()
+        };
+        (0..self.groups()).map(of_group).sum()
     }
 
     /// A row's name.

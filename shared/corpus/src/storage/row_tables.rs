@@ -117,7 +117,7 @@ impl RunTable {
 
     /// About how much memory it takes, with its share of the [`RowTables`].
     pub fn bytes(&self) -> usize {
-        const WORD_BYTES: usize = 16;
+        const WORD_BYTES: usize = 18;
         let ids = self.ids.len() + self.rejoined.values().map(Vec::len).sum::<usize>();
         let words = self.letters.len() + self.word_ends.len() * WORD_BYTES;
         ids * size_of::<RunId>() + size_of_val(&*self.starts) + words
@@ -142,6 +142,49 @@ impl RunTable {
         &self.ids[self.starts[rows.start as usize] as usize..self.starts[rows.end as usize] as usize]
     }
 
+    /// Brings scattered rows into the cache. In this loop the misses overlap, which they would not in one that reads each row whole.
+    #[inline]
+    pub(crate) fn preload(&self, rows: impl Iterator<Item = u32>) {
+        let mut sum = 0;
+        for row in rows {
+            let ids = self.rows(row..row + 1);
+            for at in [0, ids.len() / 2, ids.len().wrapping_sub(1)] {
+                sum ^= ids.get(at).copied().unwrap_or_default();
+            }
+        }
+        std::hint::black_box(sum);
+    }
+
+    /// For each of these rows, whether it may have one of a few ids. Many ids are compared at once, across rows.
+    pub(crate) fn rows_with(&self, rows: Range<u32>, wanted: &[RunId]) -> Vec<bool> {
+        const BLOCK_IDS: usize = 32;
+        let mut found = vec![false; rows.len()];
+        for (row, _) in self.rejoined.range(rows.clone()) {
+            found[(row - rows.start) as usize] = true;
+        }
+
+        let starts = &self.starts[rows.start as usize..=rows.end as usize];
+        let (blocks, rest) = self.rows(rows).as_chunks::<BLOCK_IDS>();
+        for id in wanted {
+            let mut row = 0;
+            let mut mark = |number: usize, block: &[RunId]| {
+                for (at, _) in
+                    (starts[0] + (number * BLOCK_IDS) as u32..).zip(block).filter(|(_, own)| *own == id)
+                {
+                    row += starts[row + 1..].iter().take_while(|start| **start <= at).count();
+                    found[row] = true;
+                }
+            };
+            for (number, block) in blocks.iter().enumerate() {
+                if block.iter().fold(false, |any, own| any | (own == id)) {
+                    mark(number, block);
+                }
+            }
+            mark(blocks.len(), rest);
+        }
+        found
+    }
+
     /// The number of phrases of this length in a row.
     #[inline]
     pub(crate) fn units(&self, row: &[RunId], length: u8) -> u64 {
@@ -163,6 +206,22 @@ pub(crate) struct JoinedRun {
     pub table: Arc<RunTable>,
     /// The id in the lexicon, by the id in the run.
     pub ids: Vec<u32>,
+    /// The ids in the run, in the order of those in the lexicon.
+    sorted: Vec<RunId>,
+}
+
+impl JoinedRun {
+    fn new(table: Arc<RunTable>, ids: Vec<u32>) -> JoinedRun {
+        let mut sorted: Vec<RunId> = (0..ids.len() as RunId).collect();
+        sorted.sort_unstable_by_key(|own| ids[usize::from(*own)]);
+        JoinedRun { table, ids, sorted }
+    }
+
+    /// The id in the run for one in the lexicon.
+    pub fn find(&self, id: u32) -> Option<RunId> {
+        let at = self.sorted.binary_search_by_key(&id, |own| self.ids[usize::from(*own)]);
+        at.ok().map(|at| self.sorted[at])
+    }
 }
 
 /// Where a group is.
@@ -182,9 +241,14 @@ impl RowTables {
             places.extend(table.groups.iter().map(|&(key, first_row)| (key, Place { run, first_row })));
             let mut ids = Vec::with_capacity(table.word_ends.len());
             words.add_words(table.words(), &mut ids);
-            runs.push(JoinedRun { table, ids });
+            runs.push((table, ids));
         }
-        RowTables { lexicon: words.into_lexicon(), runs, places }
+
+        let (lexicon, new_ids) = words.into_lexicon();
+        let join = |(table, ids): (_, Vec<u32>)| {
+            JoinedRun::new(table, ids.into_iter().map(|id| new_ids[id as usize]).collect())
+        };
+        RowTables { lexicon, runs: runs.into_iter().map(join).collect(), places }
     }
 
     /// Whether a group with this key has a table.

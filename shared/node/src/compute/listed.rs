@@ -33,7 +33,7 @@ pub(crate) struct CountedRows {
 pub(crate) enum Part {
     /// These bytes of consecutive chunks.
     Bytes(Range<u64>),
-    /// The rows that begin in these bytes of their groups' texts.
+    /// The rows that begin in these bytes of the first group's texts, and those of all further groups.
     Rows(Vec<CountedRows>, Range<u64>),
     /// What the first has [picked](Part::picked), for a member without the blocks.
     PickedBytes(Bytes),
@@ -194,8 +194,7 @@ fn for_each_row(
         Ok::<_, ComputeError>(bytes)
     };
 
-    let mut start = 0;
-    for group in groups {
+    for (number, group) in groups.iter().enumerate() {
         let encoded = read(group.text_blocks)?;
         let texts = Texts::decode(&encoded).map_err(malformed)?;
         if group.column_blocks == 0 {
@@ -207,10 +206,11 @@ fn for_each_row(
         }
 
         let retired = retired_offsets(&read(group.column_blocks)?).map_err(malformed)?;
+        let mut start = 0;
         for (position, offset) in texts.offsets.iter().enumerate() {
             let row = texts.row(position);
             let counts = [&retired, &group.offsets].iter().all(|list| list.binary_search(offset).is_err());
-            if counts && range.contains(&start) {
+            if counts && (number > 0 || range.contains(&start)) {
                 each(row, false)?;
             }
             start += (row.len() + ROW_END.len()) as u64;

@@ -478,5 +478,9 @@ fn the_parts_of_some_rows_add_up_and_count_the_same_with_or_without_their_blocks
             sum += at_holder.1;
         }
         assert_eq!(sum, count(kind, List::of_rows(&groups), &blocks).1);
+
+        // The parts can take all of the first group, since its block is longer than its texts.
+        let rest = Part::Rows([&groups[..], &groups].concat(), blocks[0].len() as u64..u64::MAX);
+        assert_eq!(count(kind, List::of_part(&rest), &[&blocks[..], &blocks].concat()).1, sum);
     }
 }

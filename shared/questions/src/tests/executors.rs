@@ -377,7 +377,8 @@ fn the_word_tables_of_rows_leave_only_the_groups_with_hits_to_be_read() {
     assert_eq!(store.read_groups.load(Relaxed), 0);
 
     assert_eq!(ask(answer::<concordance::Find>, json!({"phrase": "at s*"}))[0]["hits"], 1);
-    assert!(store.groups.len() > 10 && store.read_groups.load(Relaxed) == 1);
+    // One group of many is read for the lines, and again for what the wildcard has matched.
+    assert_eq!((store.groups.len(), store.read_groups.load(Relaxed)), (20, 2));
 }
 
 #[test]

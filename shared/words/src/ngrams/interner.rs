@@ -86,9 +86,18 @@ impl Interner {
         &self.arena[start..self.ends[number]]
     }
 
-    /// Frees what only new words need.
-    pub fn without_index(self) -> Interner {
-        Interner { arena: self.arena, ends: self.ends, ..Interner::new() }
+    /// A list of different words, which takes no more.
+    pub fn of_list<'a>(words: impl Iterator<Item = &'a [u8]>) -> Interner {
+        let mut list = Interner::new();
+        words.for_each(|word| _ = list.add(word));
+        list
+    }
+
+    /// A word with all that follow it, and its own length.
+    #[inline(always)]
+    pub fn text_from(&self, number: u32) -> (&[u8], usize) {
+        let length = self.word(number).len();
+        (&self.arena[self.ends[number as usize] - length..], length)
     }
 
     pub fn memory_bytes(&self) -> usize {
@@ -175,11 +184,6 @@ impl Order {
 
     pub fn len(&self) -> usize {
         self.last.words.len()
-    }
-
-    /// The interner and id of the word at each rank.
-    pub fn sorted(&self) -> &[(u32, u32)] {
-        &self.last.words
     }
 
     pub fn has_inner_ranks(&self) -> bool {

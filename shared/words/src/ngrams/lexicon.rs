@@ -7,6 +7,7 @@ use crate::engine::{KeySink, Tokenizer, key_of};
 use crate::mode::Mode;
 use crate::table::{Table, TableWriter};
 use base::RECORD_BOUNDARY;
+use std::cmp::Ordering;
 use std::sync::OnceLock;
 
 /// Stands between ids whose words make no phrase together.
@@ -71,9 +72,12 @@ impl WordIds {
         (0..self.words.len() as u32).map(|id| self.words.word(id))
     }
 
-    /// Sorts the words.
-    pub fn into_lexicon(self) -> Lexicon {
-        Lexicon::of_interner(self.mode, self.words)
+    /// Gives the words new ids in their byte order, so that a table is written in one pass. Also returns the new id for each old one.
+    pub fn into_lexicon(self) -> (Lexicon, Vec<u32>) {
+        let words = [self.words];
+        let order = Order::of(&words);
+        let sorted = Interner::of_list((0..order.len() as u32).map(|rank| order.word(&words, rank, true)));
+        (Lexicon::of_interner(self.mode, sorted), order.ranks(0)[1].to_vec())
     }
 }
 
@@ -88,8 +92,9 @@ pub struct Lexicon {
 }
 
 impl Lexicon {
+    /// Unless the words are sorted, it can only [write](Lexicon::write) phrases.
     pub(super) fn of_interner(mode: Mode, words: Interner) -> Lexicon {
-        let words = [words.without_index()];
+        let words = [words];
         Lexicon { mode, order: Order::of(&words), words, spellings: Default::default() }
     }
 
@@ -115,15 +120,24 @@ impl Lexicon {
 
     /// The id of a word.
     pub fn find(&self, word: &[u8]) -> Option<u32> {
-        let sorted = self.order.sorted();
-        sorted.binary_search_by(|(_, id)| self.word(*id).cmp(word)).ok().map(|rank| sorted[rank].1)
+        let mut ids = 0..self.len() as u32;
+        while !ids.is_empty() {
+            let middle = ids.start.midpoint(ids.end);
+            match self.word(middle).cmp(word) {
+                Ordering::Less => ids.start = middle + 1,
+                Ordering::Equal => return Some(middle),
+                Ordering::Greater => ids.end = middle,
+            }
+        }
+        None
     }
 
     /// The table of the words, given the frequency of each id.
     pub fn table_of_counts(&self, counts: &[u32]) -> Table {
         let mut writer = TableWriter::new(self.mode);
-        for (_, id) in self.order.sorted().iter().filter(|(_, id)| counts[*id as usize] > 0) {
-            writer.push(self.word(*id), counts[*id as usize].into());
+        for (id, count) in (0..).zip(counts).filter(|(_, count)| **count > 0) {
+            let (onwards, length) = self.words[0].text_from(id);
+            writer.push_from(onwards, length, (*count).into());
         }
         writer.into_table(0, 0)
     }

@@ -3,14 +3,17 @@
 use super::TabledRows;
 use crate::Error;
 use crate::executor::Execution;
-use crate::storage::RowTables;
-use crate::storage::row_tables::RUN_BREAK;
+use crate::storage::row_tables::{RUN_BREAK, RunId};
+use crate::storage::{RowTables, RunTable};
 use crate::tasks::{Countable, Task};
 use parking_lot::Mutex;
 use words::{BREAK, Table};
 
-/// A thread sorts this many phrases at a time, in up to 128 MB.
-const SORTED_PHRASES_MAX: usize = 4 << 20;
+/// A thread sorts this many phrases at a time, in about 120 MB if they are short.
+const SORTED_PHRASES_MAX: usize = 6_000_000;
+
+/// This many rows stay in the fastest cache.
+const PRELOADED_ROWS: usize = 64;
 
 /// Starting a thread takes about as long as counting this many words.
 const SHARE_WORDS_MIN: usize = 100_000;
@@ -32,7 +35,9 @@ impl<T: Task> Execution<'_, T> {
         let length = self.work.length;
         let rows = self.rows_by_class(tabled);
 
-        let mut share_words = words_of(&rows).div_ceil(machine.threads()).max(SHARE_WORDS_MIN);
+        // A server has one thread more than cores, to wait for blocks. Here it would only add a table to merge.
+        let threads = machine.threads().saturating_sub(1).max(1);
+        let mut share_words = words_of(&rows).div_ceil(threads).max(SHARE_WORDS_MIN);
         if length > 1 {
             share_words = share_words.min(SORTED_PHRASES_MAX);
         }
@@ -45,7 +50,7 @@ impl<T: Task> Execution<'_, T> {
 
         let rest = Mutex::new(shares.iter());
         let next = || rest.lock().next();
-        machine.on_threads(machine.threads().min(shares.len()), &|| {
+        machine.on_threads(threads.min(shares.len()), &|| {
             while let Some(share) = next() {
                 for rows in share.chunk_by(|one, next| one.class == next.class) {
                     machine.budget().checkpoint()?;
@@ -96,11 +101,12 @@ fn table_of(tables: &RowTables, rows: &[Row], length: u8) -> Table {
     }
 
     let mut all = Vec::with_capacity(words + rows.len());
-    for row in rows {
-        let run = &tables.runs[row.run as usize];
-        let ids = run.table.row(row.row, length == 1).iter();
-        all.extend(ids.map(|id| run.ids.get(usize::from(*id)).copied().unwrap_or(BREAK)));
-        all.push(BREAK);
+    for rows in rows.chunk_by(|one, next| one.run == next.run) {
+        let run = &tables.runs[rows[0].run as usize];
+        for_each_row(&run.table, rows, length == 1, |ids| {
+            all.extend(ids.iter().map(|id| run.ids.get(usize::from(*id)).copied().unwrap_or(BREAK)));
+            all.push(BREAK);
+        });
     }
     lexicon.table_of(all, length)
 }
@@ -114,18 +120,27 @@ fn counts_of(tables: &RowTables, rows: &[Row]) -> Vec<u32> {
     for rows in rows.chunk_by(|one, next| one.run == next.run) {
         let run = &tables.runs[rows[0].run as usize];
         if words_of(rows) < run.ids.len() {
-            let ids = rows.iter().flat_map(|row| run.table.row(row.row, true));
-            ids.filter_map(|id| run.ids.get(usize::from(*id))).for_each(|id| counts[*id as usize] += 1);
+            for_each_row(&run.table, rows, true, |ids| {
+                ids.iter()
+                    .filter_map(|id| run.ids.get(usize::from(*id)))
+                    .for_each(|id| counts[*id as usize] += 1);
+            });
             continue;
         }
 
-        for row in rows {
-            run.table.row(row.row, true).iter().for_each(|id| own[usize::from(*id)] += 1);
-        }
+        for_each_row(&run.table, rows, true, |ids| ids.iter().for_each(|id| own[usize::from(*id)] += 1));
         for (id, count) in run.ids.iter().zip(own.iter_mut()) {
             counts[*id as usize] += std::mem::take(count);
         }
         own[usize::from(RUN_BREAK)] = 0;
     }
     counts
+}
+
+#[inline]
+fn for_each_row(table: &RunTable, rows: &[Row], rejoins: bool, mut each: impl FnMut(&[RunId])) {
+    for rows in rows.chunks(PRELOADED_ROWS) {
+        table.preload(rows.iter().map(|row| row.row));
+        rows.iter().for_each(|row| each(table.row(row.row, rejoins)));
+    }
 }

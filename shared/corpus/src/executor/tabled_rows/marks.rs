@@ -7,8 +7,25 @@ use crate::tasks::Terms;
 use search::Query;
 use words::Lexicon;
 
-/// Up to this many ids are compared with many of a row's at once, which is several times faster than looking those up.
+/// Searching a run for up to this many ids is faster than looking up each of its own.
 const FEW_IDS: usize = 4;
+
+/// Finding up to this many words in a run is faster than looking up each of its own.
+const FOUND_WORDS_MAX: usize = 2_000;
+
+/// A value for each id of the lexicon.
+pub struct ByLexiconId {
+    values: Vec<u32>,
+    /// The ids whose value is not 0.
+    marked: Vec<u32>,
+}
+
+impl From<Vec<u32>> for ByLexiconId {
+    fn from(values: Vec<u32>) -> ByLexiconId {
+        let marked = (0..).zip(&values).filter(|(_, value)| **value != 0).map(|(id, _)| id).collect();
+        ByLexiconId { values, marked }
+    }
+}
 
 /// A value for each id of a run. With room for all ids, a lookup needs no check of its bounds.
 struct ByRunId {
@@ -18,24 +35,24 @@ struct ByRunId {
 }
 
 impl ByRunId {
-    fn of(run: &JoinedRun, by_lexicon_id: &[u32]) -> ByRunId {
+    fn of(run: &JoinedRun, all: &ByLexiconId) -> ByRunId {
         let mut values = vec![0; usize::from(RUN_BREAK) + 1];
-        values.iter_mut().zip(&run.ids).for_each(|(value, id)| *value = by_lexicon_id[*id as usize]);
-
-        let marked = (0..run.ids.len() as RunId).filter(|id| values[usize::from(*id)] != 0);
-        let few = Some(Vec::from_iter(marked.take(FEW_IDS + 1))).filter(|few| few.len() <= FEW_IDS);
+        let mut few = None;
+        if all.marked.len() <= FOUND_WORDS_MAX {
+            let marked: Vec<RunId> = all.marked.iter().filter_map(|id| run.find(*id)).collect();
+            for own in marked.iter().map(|own| usize::from(*own)) {
+                values[own] = all.values[run.ids[own] as usize];
+            }
+            few = Some(marked).filter(|marked| marked.len() <= FEW_IDS);
+        } else {
+            values.iter_mut().zip(&run.ids).for_each(|(value, id)| *value = all.values[*id as usize]);
+        }
         ByRunId { values: values.try_into().expect("it has that length"), few }
     }
 
     #[inline]
     fn get(&self, id: RunId) -> u32 {
         self.values[usize::from(id)]
-    }
-
-    /// False if all these ids have the value 0.
-    #[inline]
-    fn may_be_in(&self, ids: &[RunId]) -> bool {
-        self.few.as_ref().is_none_or(|few| few.iter().any(|id| ids.contains(id)))
     }
 }
 
@@ -47,7 +64,7 @@ pub struct Sieve<Bits> {
     lasts: u32,
 }
 
-impl Sieve<Vec<u32>> {
+impl Sieve<ByLexiconId> {
     /// `None` if the queries have more words than there are bits. A neighbour is not checked.
     pub fn of_queries(lexicon: &Lexicon, queries: &[Query]) -> Option<Self> {
         let mut sieve = Sieve { bits: vec![0; lexicon.len()], firsts: 0, lasts: 0 };
@@ -63,7 +80,7 @@ impl Sieve<Vec<u32>> {
                 }
             }
         }
-        Some(sieve)
+        Some(Sieve { bits: sieve.bits.into(), firsts: sieve.firsts, lasts: sieve.lasts })
     }
 
     /// The phrases share their bits, so mixtures of them pass too.
@@ -80,7 +97,7 @@ impl Sieve<Vec<u32>> {
                 id.into_iter().for_each(|id| bits[id as usize] |= 1 << position);
             }
         }
-        Sieve { bits, firsts: 1, lasts: 1 << (length - 1) }
+        Sieve { bits: bits.into(), firsts: 1, lasts: 1 << (length - 1) }
     }
 
     pub fn of_run(&self, run: &JoinedRun) -> RunSieve {
@@ -102,18 +119,23 @@ impl RunSieve {
         })
     }
 
+    /// The ids without which no row passes, if they are few.
+    pub fn few_ids(&self) -> Option<&[RunId]> {
+        self.0.bits.few.as_deref()
+    }
+
     #[inline]
     pub fn passes(&self, ids: &[RunId]) -> bool {
-        self.0.bits.may_be_in(ids) && self.ends(ids).any(|is_end| is_end)
+        self.ends(ids).any(|is_end| is_end)
     }
 }
 
 /// What is wanted, by the ids of the lexicon.
 pub enum Marks<'a> {
     /// The number of each word, or 0.
-    Words(Vec<u32>),
+    Words(ByLexiconId),
     Phrases {
-        sieve: Sieve<Vec<u32>>,
+        sieve: Sieve<ByLexiconId>,
         lexicon: &'a Lexicon,
         wanted: &'a Wanted,
         length: usize,
@@ -131,7 +153,7 @@ impl<'a> Marks<'a> {
         for (word, _) in terms.iter() {
             lexicon.find(word).into_iter().for_each(|id| numbers[id as usize] = wanted.number(word));
         }
-        Marks::Words(numbers)
+        Marks::Words(numbers.into())
     }
 
     pub fn reader(&self, run: &'a JoinedRun) -> Reader<'a> {
@@ -171,6 +193,14 @@ struct Phrases<'a> {
 }
 
 impl Reader<'_> {
+    /// The ids without which a row has nothing, if they are few.
+    pub fn few_ids(&self) -> Option<&[RunId]> {
+        match &self.sought {
+            Sought::Words(numbers) => numbers.few.as_deref(),
+            Sought::Phrases(phrases) => phrases.sieve.few_ids(),
+        }
+    }
+
     /// The [number](Wanted::number) of each wanted word or phrase in a row.
     #[inline]
     pub fn numbers(&mut self, ids: &[RunId]) -> &[u32] {
@@ -180,7 +210,6 @@ impl Reader<'_> {
         }
 
         let len = match &mut self.sought {
-            Sought::Words(numbers) if !numbers.may_be_in(ids) => 0,
             Sought::Words(numbers) => keep_marked(ids.iter().map(|id| numbers.get(*id)), found),
             Sought::Phrases(phrases) => phrases.find(ids, found),
         };
