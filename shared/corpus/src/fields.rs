@@ -30,7 +30,7 @@ pub fn is_same_field(one: &str, other: &str) -> bool {
 /// Returns the number in a label that stands without its field. The values of a field are read by its [`Scale`].
 ///
 /// ```
-/// use questions::fields::number_of;
+/// use corpus::fields::number_of;
 ///
 /// assert_eq!(["c. 1790", "1790/91", "3 May 1790"].map(number_of), [Some(1790.0); 3]);
 /// assert_eq!(number_of("Catch-22"), None);

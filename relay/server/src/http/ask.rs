@@ -189,7 +189,9 @@ fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
         let fingerprint = ObjectBuilder::new().description(Some(about)).schema_type(Type::String);
         answer.properties.insert("fingerprint".into(), fingerprint.into());
 
-        answer.properties.insert("work".into(), Ref::from_schema_name(Work::name()).into());
+        let about = "Who has counted, and who has answered.";
+        let work = Ref::builder().ref_location_from_schema_name(Work::name()).description(Some(about));
+        answer.properties.insert("work".into(), RefOr::Ref(work.build()));
 
         if Q::SIGNATURE.takes("matches") {
             let about =

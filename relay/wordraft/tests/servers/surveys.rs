@@ -19,7 +19,7 @@ pub fn essence(answer: &mut Value) {
     match answer {
         Value::Object(fields) => {
             fields.retain(|name, _| {
-                !["document", "documents", "name", "fields", "cursor"].contains(&name.as_str())
+                !["document", "documents", "name", "fields", "cursor", "work"].contains(&name.as_str())
             });
             fields.values_mut().for_each(essence);
         }

@@ -2,6 +2,7 @@
 
 use super::{Server, error_of};
 use measures::{ComparedTexts, ComparisonReport, Keywords};
+use questions::Answered;
 use serde_json::{Value, json};
 use words::{Mode, count_all};
 
@@ -29,10 +30,13 @@ async fn stored_counts_are_compared_as_tables_in_memory_are() {
         job: Some(job(side).parse().unwrap()),
     };
     let expected = ComparisonReport::new(Mode::Words, [of("novel", 0), of("essay", 1)], typical.finish());
+    assert_eq!(expected.typical.a.len(), 30);
+
     // As text: figures that are read back may differ in their last digit.
+    let work = serde_json::from_value(compared["work"].clone()).unwrap();
+    let expected = Answered { work: Some(work), ..Answered::plain(expected, Vec::new()) };
     let answer = server.get("compare?a=novel&b=essay&top=30").await.text().await.unwrap();
     assert_eq!(answer, serde_json::to_string(&expected).unwrap());
-    assert_eq!(expected.typical.a.len(), 30);
 
     // The same counts, however they are named.
     for (a, b) in [(job(0), job(1)), (&*ids[0], &*ids[1]), (job(0), ""), ("novel", job(1))] {
