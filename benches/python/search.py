@@ -1,9 +1,7 @@
 """Compares searches on the static site, in Chromium, with `find` and `dispersion` on one native thread."""
 
 import argparse
-import contextlib
 import json
-import os
 import statistics
 import subprocess
 import sys
@@ -11,10 +9,11 @@ import tempfile
 import time
 import urllib.request
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from race import Timed, timed
-from room import BROWSER_FLAGS, free_port, wait_for
+from room import free_port, wait_for
+from tab import Tab
 
 TEXTS = 100
 WORDS = ["zebra", "abdomen", "letter", "water", "very much", "the"]
@@ -58,7 +57,7 @@ class Figures(NamedTuple):
     pause: float
 
 
-class Site(contextlib.ExitStack):
+class Site(Tab):
     """A static host, and one tab with its page."""
 
     def __init__(self, folder: Path) -> None:
@@ -67,31 +66,6 @@ class Site(contextlib.ExitStack):
         self.link = f"http://127.0.0.1:{port}/"
         self.spawn(sys.executable, "-m", "http.server", "--bind=127.0.0.1", f"--directory={folder}", str(port))
         wait_for("the host", lambda: urllib.request.urlopen(self.link).status)
-
-        port = free_port()
-        self.driver = f"http://127.0.0.1:{port}"
-        self.spawn(os.environ["CHROMEDRIVER"], f"--port={port}")
-        wait_for("chromedriver", lambda: urllib.request.urlopen(f"{self.driver}/status").status)
-
-        chromium = {"binary": os.environ["CHROMIUM"], "args": [*BROWSER_FLAGS, "--window-size=1440,900"]}
-        session = self.post("session", capabilities={"alwaysMatch": {"goog:chromeOptions": chromium}})
-        self.driver += f"/session/{session['sessionId']}"
-        self.callback(urllib.request.urlopen, urllib.request.Request(self.driver, method="DELETE"))
-
-    def spawn(self, *command: str) -> None:
-        process = self.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-        self.callback(process.terminate)
-
-    def post(self, path: str, **body: object) -> Any:
-        with urllib.request.urlopen(f"{self.driver}/{path}", json.dumps(body).encode()) as response:
-            return json.load(response)["value"]
-
-    def element(self, selector: str) -> str:
-        def find() -> Any:
-            return self.post("element", using="css selector", value=selector)
-
-        wait_for(selector, find)
-        return str(*find().values())
 
     def open(self, selector: str) -> None:
         self.post("url", url=self.link)

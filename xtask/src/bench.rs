@@ -52,6 +52,7 @@ pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool
         }
         "corpus" => corpus(workspace, options)?,
         "browser" => browser(workspace, options)?,
+        "interfaces" => interfaces(workspace, options)?,
         "python" => python(workspace, options)?,
         "scale" => scale(workspace, options)?,
         "site" => site(workspace, options)?,
@@ -146,6 +147,22 @@ fn python(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
         let mut python = workspace.command(workspace.tools().join("python-peers/bin/python"));
         check(python.arg(script).arg(&program).arg(&text).args(options).env("PYTHONPATH", &installed))
     })
+}
+
+/// Times every question through the command, HTTP, the Python package and a tab.
+fn interfaces(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
+    let text = download(workspace, "english", 100_000_000)?;
+    let chromium = test_tools::chromium(workspace)?;
+    Wheel::Optimised.build(workspace)?;
+    let installed = workspace.emptied("bench-wheel")?;
+    Wheel::Optimised.install(workspace, &installed)?;
+    let build = ["build", "--release", "--locked", "--package", "wordraft"];
+    check(&mut page::cargo_with_page(workspace, &build)?)?;
+
+    let mut python = workspace.command("python3");
+    python.arg("benches/python/interfaces.py").args([workspace.target().join("release/wordraft"), text]);
+    python.args(options).envs(chromium.variables()).env("PYTHONPATH", &installed);
+    check(python.env("TMPDIR", folder(workspace, DATA)?))
 }
 
 /// Measures what more members gain. The latest release is a peer here, so both programs are built as `cargo install` does.

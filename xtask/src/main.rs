@@ -71,6 +71,8 @@ Outside CI, commands ask before they install a system package. --yes allows it i
                                the cost per unit up to these sizes, compared with etcd and DuckDB; 0 skips one
   bench scale [--rounds N] [--only PART...]
                                what more servers and tabs gain, compared with Dask, and simulated up to 256 members
+  bench interfaces [--megabytes N]
+                               every question through every interface, compared with a plain count
   bench site [--rounds N]      searches in 100 MB on the static site, compared with one native thread
   bench storage [--rounds N]   block and log storage, compared with a simple log and plain files
   bench tables [--rows N...]   a table that is stored row by row, compared with ClickHouse and DuckDB

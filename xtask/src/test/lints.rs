@@ -52,7 +52,8 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
     let mut mypy = tool("mypy");
     mypy.args(["--strict", "--cache-dir"]).arg(workspace.target().join("mypy"));
     mypy.args(["bindings/python/wordraft", "xtask/compatibility"]);
-    check(mypy.args(["forms", "on_dask", "scale", "search"].map(|name| format!("benches/python/{name}.py"))))
+    let benchmarks = ["forms", "interfaces", "on_dask", "scale", "search", "tables"];
+    check(mypy.args(benchmarks.map(|name| format!("benches/python/{name}.py"))))
 }
 
 fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
