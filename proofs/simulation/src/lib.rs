@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "9a491eb07593c9f959a3b79ffc293a3c67415c9cf545298f48d9f7ea3323c50b";
+pub const CORE_DIGEST: &str = "3676cdbbbe78a3ff8e7aa6084543d96b488defea430f708b49966e1b4f44e303";

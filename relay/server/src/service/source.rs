@@ -161,7 +161,10 @@ impl Source for Blocking {
     }
 
     fn want_row_tables(&self, mode: Mode, groups: Vec<Vec<BlockRef>>) {
-        self.node.want_row_tables(mode, groups);
+        // An observer would have to fetch all the rows about which it can ask their holders.
+        if !(self.node.profile().observer && self.has_other_machines()) {
+            self.node.want_row_tables(mode, groups);
+        }
     }
 
     fn jobs(&self) -> ServiceResult<Vec<Job>> {

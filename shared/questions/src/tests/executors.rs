@@ -378,7 +378,7 @@ fn the_word_tables_of_rows_leave_only_the_groups_with_hits_to_be_read() {
 
     assert_eq!(ask(answer::<concordance::Find>, json!({"phrase": "at s*"}))[0]["hits"], 1);
     // One group of many is read for the lines, and again for what the wildcard has matched.
-    assert_eq!((store.groups.len(), store.read_groups.load(Relaxed)), (20, 2));
+    assert_eq!((store.groups.len(), store.read_groups.load(Relaxed)), (23, 2));
 }
 
 #[test]

@@ -10,8 +10,17 @@ use std::collections::{BTreeMap, VecDeque};
 /// How often one input waits for another. Messages that are wrongly matched could otherwise wait for each other forever.
 const WAITS_MAX: u32 = 32;
 
+/// The same for an election. That is never wrongly matched, so the messages in its cycle have to give way first.
+const ELECTION_WAITS_MAX: u32 = WAITS_MAX * WAITS_MAX;
+
 /// The number of a recording, and of an input in it.
 type Position = (usize, usize);
+
+/// An input that precedes another.
+struct Cause {
+    position: Position,
+    waits_max: u32,
+}
 
 /// Every input with its time on the common clock, in order.
 pub(super) fn order(recordings: &[Recording]) -> Vec<(i64, Position)> {
@@ -19,15 +28,18 @@ pub(super) fn order(recordings: &[Recording]) -> Vec<(i64, Position)> {
     let messages = messages(recordings);
     let mut offsets =
         offsets(recordings, messages.iter().map(|&(from, to)| (from.0, to.0, local(to) - local(from))));
-    let mut causes: BTreeMap<Position, Vec<Position>> = BTreeMap::new();
-    for (from, to) in messages.into_iter().chain(elections(recordings)) {
-        causes.entry(to).or_default().push(from);
+    let mut causes: BTreeMap<Position, Vec<Cause>> = BTreeMap::new();
+    for (pairs, waits_max) in [(messages, WAITS_MAX), (elections(recordings), ELECTION_WAITS_MAX)] {
+        for (position, effect) in pairs {
+            causes.entry(effect).or_default().push(Cause { position, waits_max });
+        }
     }
     // A member's process starts after its previous one has ended.
     let mut processes: Vec<usize> = (0..recordings.len()).collect();
     processes.sort_by_key(|&number| (recordings[number].node, local((number, 0)) + offsets[number]));
     for pair in processes.windows(2).filter(|pair| recordings[pair[0]].node == recordings[pair[1]].node) {
-        causes.entry((pair[1], 0)).or_default().push((pair[0], recordings[pair[0]].moments.len() - 1));
+        let position = (pair[0], recordings[pair[0]].moments.len() - 1);
+        causes.entry((pair[1], 0)).or_default().push(Cause { position, waits_max: WAITS_MAX });
     }
 
     let (mut order, mut next, mut waits) = (Vec::new(), vec![0; recordings.len()], vec![0; recordings.len()]);
@@ -42,9 +54,11 @@ pub(super) fn order(recordings: &[Recording]) -> Vec<(i64, Position)> {
         else {
             return order;
         };
-        let awaited =
-            causes.get(&position).into_iter().flatten().filter(|(other, input)| *input >= next[*other]);
-        match awaited.map(|cause| time(*cause)).max().filter(|_| waits[number] < WAITS_MAX) {
+        let is_awaited = |&&Cause { position: (other, input), waits_max }: &&Cause| {
+            input >= next[other] && waits[number] < waits_max
+        };
+        let awaited = causes.get(&position).into_iter().flatten().filter(is_awaited);
+        match awaited.map(|cause| time(cause.position)).max() {
             Some(cause_at) => {
                 offsets[number] += cause_at + 1 - at;
                 waits[number] += 1;
