@@ -57,7 +57,7 @@ pub static RULES: [Rule; 49] = [
             when E leads: crash B
             600 restart B",
         ),
-        seed: 2,
+        seed: 10,
         cause: None,
     },
     Rule {
@@ -72,7 +72,7 @@ pub static RULES: [Rule; 49] = [
             700 restart C
             710 timeout E",
         ),
-        seed: 6,
+        seed: 2,
         cause: None,
     },
     Rule {
@@ -111,7 +111,7 @@ pub static RULES: [Rule; 49] = [
             350 heal
             400 restart A",
         ),
-        seed: 3,
+        seed: 5,
         cause: None,
     },
     Rule {
@@ -129,7 +129,7 @@ pub static RULES: [Rule; 49] = [
             500 restart D E
             510 timeout E",
         ),
-        seed: 233,
+        seed: 16,
         cause: None,
     },
     Rule {
@@ -171,7 +171,7 @@ pub static RULES: [Rule; 49] = [
             when B leads: slow disk D 300
             when B leads: read x at B",
         ),
-        seed: 3,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -183,7 +183,7 @@ pub static RULES: [Rule; 49] = [
             100 add 1 to n at B
             when A has committed n+1: crash A",
         ),
-        seed: 7,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -196,14 +196,14 @@ pub static RULES: [Rule; 49] = [
             300 read x at B
             500 read x at A",
         ),
-        seed: 42,
+        seed: 8,
         cause: None,
     },
     simulated(
         "no-reassignment",
         "Never assign a lost member's tasks again",
         "liveness",
-        1,
+        4,
         "A member crashes or freezes while it counts. Its task is never done, so the job never ends.",
     ),
     simulated(
@@ -217,7 +217,7 @@ pub static RULES: [Rule; 49] = [
         "reads-not-verified",
         "Trust what a disk returns",
         "correctness",
-        57,
+        96,
         "A bit flips in a block. Later, a task counts that block without comparing it with its hash.",
     ),
     simulated(
@@ -245,21 +245,21 @@ pub static RULES: [Rule; 49] = [
         "memory-keeps",
         "Count a block in memory as a stored copy",
         "liveness",
-        6,
+        21,
         "The leader counts the copies in tabs without a disk, and so makes too few copies on disks.",
     ),
     simulated(
         "guests-vote",
         "Let invited members vote",
         "liveness",
-        5,
+        12,
         "Invited members become voters. When they leave together, the others no longer have a majority.",
     ),
     simulated(
         "index-not-replaced",
         "Keep using the block index after a failed sync",
         "durability",
-        2,
+        7,
         "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(
@@ -280,7 +280,7 @@ pub static RULES: [Rule; 49] = [
         "not-written-again",
         "Trust the page cache after a failed sync",
         "durability",
-        3,
+        16,
         "After a failed sync, the system still shows data that is not on disk. A power failure then loses it.",
     ),
     simulated(
@@ -308,14 +308,14 @@ pub static RULES: [Rule; 49] = [
         "older-seat-wins",
         "Prefer a member's older connection",
         "connection order",
-        1,
+        9,
         "A member loses its connection, and moves to another relay before the first one has noticed.",
     ),
     simulated(
         "links-speak-for-all",
         "Let a relay send in any member's name",
         "authenticity",
-        5,
+        17,
         "A faulty relay makes up messages, and another relay passes them on.",
     ),
     simulated(
@@ -329,14 +329,14 @@ pub static RULES: [Rule; 49] = [
         "copies-ignored",
         "Call it safe to wipe a machine while copies are missing",
         "redundancy",
-        7,
+        12,
         "New members get their votes before their copies. The operator then empties the machine that has the last ones.",
     ),
     simulated(
         "offline-machines-ignored",
         "Spread the votes only over the machines that are online",
         "redundancy",
-        7,
+        27,
         "One of three machines is away for a few seconds. Its vote goes to a second server on one of the others.",
     ),
     simulated(
@@ -350,7 +350,7 @@ pub static RULES: [Rule; 49] = [
         "links-unrecorded",
         "Link a new relay before it has recorded its own cluster",
         "linearizability",
-        99,
+        17,
         "The operator restores a backup on one machine. That is cut off just after linking, and the empty ones found a cluster.",
     ),
     simulated(
@@ -371,21 +371,21 @@ pub static RULES: [Rule; 49] = [
         "leftovers-stay",
         "Keep the blocks found at startup until a node has run for hours",
         "liveness",
-        2,
+        8,
         "An essay is deleted in a kept room that has slept. The room sleeps again, and the essay stays on the disks.",
     ),
     simulated(
         "tolerance-ignores-rooms",
         "Judge what a cluster can lose by its main room alone",
         "kept rooms",
-        55,
+        17,
         "A new machine has yet to copy the sleeping rooms. The status says that one machine can fail, and a disk is lost.",
     ),
     simulated(
         "failed-copies-count",
         "Count a room's copy although its node does not start",
         "kept rooms",
-        15,
+        11,
         "A room's log is damaged on one relay. The operator is then allowed to empty a second machine.",
     ),
     simulated(
@@ -399,42 +399,42 @@ pub static RULES: [Rule; 49] = [
         "denies-unasked",
         "Deny a room without asking the other relays",
         "kept rooms",
-        7,
+        5,
         "A relay is new, or was cut off while a room was created. A client asks it for that room.",
     ),
     simulated(
         "trusts-other-cluster",
         "Accept the deletions of a relay that has another cluster",
         "kept rooms",
-        2,
+        28,
         "The operator recovers a machine by mistake, and deletes a room there. Then its links return.",
     ),
     simulated(
         "sleepers-are-lost",
         "Take the voters of a sleeping room for lost",
         "kept rooms",
-        2,
+        55,
         "The operator recovers one copy of a healthy room. It claims the room before the other copies have woken.",
     ),
     simulated(
         "deletes-alone",
         "Let one relay delete a room",
         "kept rooms",
-        10,
+        23,
         "A relay that is cut off acknowledges a deletion, while the others still serve the room.",
     ),
     simulated(
         "commits-in-two-steps",
         "Add a new version, and retire the old one afterwards",
         "correctness",
-        3,
+        2,
         "An author corrects an essay. A reader lists the texts between the two commands.",
     ),
     simulated(
         "fields-follow-names",
         "Take a renamed file for an edited one",
         "correctness",
-        2,
+        4,
         "Two files of a project swap their names. Each gets the field that was typed for the other.",
     ),
     simulated(
@@ -448,7 +448,7 @@ pub static RULES: [Rule; 49] = [
         "trash-is-garbage",
         "Collect the blocks of the trash as garbage",
         "liveness",
-        6,
+        7,
         "A file leaves its folder. The members delete the blocks of its text, which could still be restored.",
     ),
     simulated(
@@ -462,7 +462,7 @@ pub static RULES: [Rule; 49] = [
         "replaces-unasked",
         "Replace a text of the same name without asking",
         "correctness",
-        2,
+        1,
         "A person uploads a text with the name of a stored one. It replaces that, although it may come from another file.",
     ),
 ];
