@@ -37,7 +37,7 @@ fn a_search_goes_on_to_the_seed_that_the_simulator_finds() {
         simulator::run(Options { seed: *seed, sabotage, ..Options::default() }).violation.is_some()
     };
     let mut rule = RULES.iter().find(|rule| rule.name == "links-speak-for-all").unwrap().clone();
-    rule.seed = (1..100).find(|seed| !fails(seed)).unwrap();
+    rule.seed = (0..rule.seed).rev().find(|seed| !fails(seed)).unwrap();
     let first = (rule.seed..).find(fails).unwrap();
 
     let found =
