@@ -1,6 +1,7 @@
-"""Times every question through every interface, on books and on rows, at two sizes. `cargo xtask bench interfaces` starts this.
+"""Times every question through every interface, on books and on rows, at two sizes.
 
-All interfaces must give the same answer. Each time is divided by that of `count --local` on the same texts.
+`cargo xtask bench interfaces` starts this. All interfaces must give the same answer.
+Each time is divided by that of `count --local` on the same texts.
 """
 
 import argparse

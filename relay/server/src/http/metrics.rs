@@ -7,6 +7,7 @@ use super::query::NoParameters;
 use super::room_problems::{self, Audience};
 use crate::driver::{Measured, NodeHandle};
 use crate::quotas;
+use crate::service::row_table_bytes;
 use api::ErrorResponse;
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
@@ -21,7 +22,8 @@ use tokio::time::timeout;
 const OF_THE_PROGRAM: [Metric<()>; 1] =
     [gauge("build_info", "1, with the version of the program.", |()| true.into())];
 
-const OF_THE_LIMITS: [Metric<()>; 3] = [
+const OF_THE_LIMITS: [Metric<()>; 4] = [
+    gauge("row_word_tables_bytes", "Memory of the word tables of rows.", |()| row_table_bytes().into()),
     counter("http_connections_evicted_total", "Idle connections that were closed to admit others.", |()| {
         quotas::CONNECTIONS.count().into()
     }),

@@ -43,6 +43,7 @@ pub use questions::fields::value_of;
 pub(crate) use report::complete_report;
 pub use report::report;
 pub(crate) use rounds::HandIn;
+pub(crate) use row_tables::row_table_bytes;
 pub use search::collation::{compare_names as by_name, name_key as sort_key};
 pub(crate) use seen_events::SeenEvents;
 pub(crate) use snapshots::{Snapshot, SnapshotName};

@@ -21,6 +21,11 @@ use words::Mode;
 /// One permit for each byte that the word tables of this process may have.
 static MEMORY: Semaphore = Semaphore::const_new(limits::ROW_TABLES_BYTES_MAX);
 
+/// The size of the word tables of all rooms.
+pub(crate) fn row_table_bytes() -> u64 {
+    (limits::ROW_TABLES_BYTES_MAX - MEMORY.available_permits()) as u64
+}
+
 /// The blocks with the texts of a group.
 type Group = Vec<BlockRef>;
 

@@ -193,6 +193,52 @@ async fn tabs_and_servers_count_a_text_together() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
+async fn every_tab_counts_a_part_of_a_novel_and_the_page_says_so() {
+    let relay = TestRelay::start(3).await;
+    let cluster = relay.cluster();
+    let browser = Browser::start().await;
+    let mut tabs = members_in(&browser, &relay.link(), 3).await;
+    let shown_job = "return document.querySelector('#job[data-state=done]')?.dataset.job";
+    let finished_after = async |tab: &Tab, earlier: &Value| {
+        let is_new = |job: &Value| job.is_string() && job != earlier;
+        until("the next count", TIMEOUT, async || Some(tab.run(shown_job).await).filter(is_new).ok_or(()))
+            .await
+    };
+
+    // A server repeats the part of a tab that is late, as on a busy machine.
+    let mut job = Value::Null;
+    let mut line = String::new();
+    for seed in 0..10 {
+        let novel = Text::generate(700_000, seed);
+        tabs[0].drop_text(&novel).await;
+        job = finished_after(&tabs[0].tab, &job).await;
+        cluster.assert_exact(job.as_str().unwrap(), &novel).await;
+        line = tabs[0].tab.text("#job #work summary").await;
+        if line.contains(" and 3 tabs") {
+            break;
+        }
+    }
+    assert!(line.starts_with("Counted by ") && line.contains(" and 3 tabs"), "{line}");
+
+    tabs[0].tab.click("#job #work summary").await;
+    let names = "return Array.from(document.querySelectorAll('#job #workers [data-kind=tab] bdi'), (it) => it.textContent)";
+    let names = tabs[0].tab.run(names).await;
+    assert!(tabs.iter().all(|tab| names.as_array().unwrap().contains(&tab.name.as_str().into())), "{names}");
+    tabs[0].tab.run("document.querySelector('#job #work').scrollIntoView({ block: 'center' })").await;
+    take_pictures(&tabs[0].tab, "counted-by").await;
+
+    let novel = Text::generate(700_000, 10);
+    let leaving = tabs.pop().unwrap();
+    tabs[0].drop_text(&novel).await;
+    leaving.tab.close().await;
+    let job = finished_after(&tabs[0].tab, &job).await;
+    cluster.assert_exact(job.as_str().unwrap(), &novel).await;
+    tabs[0].assert_shows(job.as_str().unwrap(), &novel).await;
+    assert_no_errors(&browser).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn a_count_finishes_with_all_tabs_hidden() {
     let relay = TestRelay::start(0).await;
     let (gate, browser) = (gate_for_counts(&relay).await, Browser::start_throttled().await);

@@ -313,6 +313,30 @@ async fn an_export_outlasts_the_erasure_of_a_row_that_it_has_yet_to_read() {
 }
 
 #[tokio::test]
+async fn a_question_leaves_word_tables_of_rows_that_go_with_a_deleted_row() {
+    let relay = TestRelay::start(1).await;
+    let room = relay.room();
+    add(&room, "id,text\na,the sea\nb,the ship\nz,the zebra\n".to_owned()).await;
+    let see_word_tables = async |are_expected: bool| {
+        until("the word tables", Duration::from_secs(90), async || {
+            let metrics = relay.http().get("metrics").await.unwrap().ok().text();
+            let bytes = metrics.lines().find_map(|line| line.strip_prefix("wordraft_row_word_tables_bytes "));
+            if (bytes.unwrap() != "0") == are_expected { Ok(()) } else { Err(bytes.map(str::to_owned)) }
+        })
+        .await
+    };
+
+    let read = get(&room, "words").await;
+    see_word_tables(true).await;
+    assert_eq!(get(&room, "words").await["words"], read["words"]);
+
+    let last = get(&room, "texts?documents=z").await;
+    room.delete(&format!("documents/{}", last["texts"][0]["id"].as_str().unwrap())).await.unwrap().ok();
+    see_word_tables(false).await;
+    assert_eq!((&read["total"], &get(&room, "words").await["total"]), (&json!(6), &json!(4)));
+}
+
+#[tokio::test]
 async fn neither_a_cursor_nor_the_id_of_a_job_leads_to_other_figures() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();

@@ -330,12 +330,15 @@ fn visit_store(
     Ok(ended.into_inner())
 }
 
-/// Threads take groups in turn, until one is not needed. `each` gets its number and its encoded texts.
+/// Takes the number of a group, and its encoded texts.
+type VisitGroup<'a> = dyn Fn(usize, &[u8]) -> Result<(), Error> + Sync + 'a;
+
+/// Threads take groups in turn, until one is not needed.
 pub fn read_groups(
     store: &dyn Store,
     groups: &[usize],
     is_needed: &(dyn Fn(usize) -> bool + Sync),
-    each: &(dyn Fn(usize, &[u8]) -> Result<(), Error> + Sync),
+    each: &VisitGroup<'_>,
 ) -> Result<(), Error> {
     if groups.is_empty() {
         return Ok(());

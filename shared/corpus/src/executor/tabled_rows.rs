@@ -19,9 +19,14 @@ use words::Lexicon;
 pub struct TabledRows<'a> {
     tables: &'a RowTables,
     texts: &'a Texts,
-    /// By run: the number of each group, and that of its first row in the run.
-    runs: BTreeMap<usize, Vec<(usize, u32)>>,
+    runs: BTreeMap<usize, Vec<GroupInRun>>,
 }
+
+/// The number of a group, and that of its first row in the run.
+type GroupInRun = (usize, u32);
+
+/// Takes the number of a run, and its groups.
+type VisitRun<'a> = dyn Fn(usize, &[GroupInRun]) -> Result<(), Error> + Sync + 'a;
 
 impl<'a> TabledRows<'a> {
     /// Takes out of `groups` those that have a table.
@@ -71,12 +76,8 @@ impl<T: Task> Execution<'_, T> {
         if work.queries.is_empty() { Ok(BTreeMap::new()) } else { self.sift_tabled(rows) }
     }
 
-    /// Threads take runs in turn. `visit` gets the number of each, and its groups.
-    fn for_each_run(
-        &self,
-        rows: &TabledRows<'_>,
-        visit: &(dyn Fn(usize, &[(usize, u32)]) -> Result<(), Error> + Sync),
-    ) -> Result<(), Error> {
+    /// Threads take runs in turn.
+    fn for_each_run(&self, rows: &TabledRows<'_>, visit: &VisitRun<'_>) -> Result<(), Error> {
         let machine = self.corpus.machine();
         let rest = Mutex::new(rows.runs.iter());
         let next = || rest.lock().next();
@@ -94,7 +95,7 @@ impl<T: Task> Execution<'_, T> {
         &self,
         rows: &TabledRows<'_>,
         table: &RunTable,
-        (group, first_row): (usize, u32),
+        (group, first_row): GroupInRun,
         few_ids: Option<&[RunId]>,
     ) -> impl Iterator<Item = (Pick, bool)> + use<T> {
         let picks: Vec<Pick> = rows.texts.picks_of_group(group, self.classes).collect();

@@ -29,7 +29,7 @@ pub struct Work<'a, T> {
 pub enum Counting {
     Nothing,
     /// Only the whole text tells whether a word that is hyphenated at a line end is one.
-    All(TextCounter),
+    All(Box<TextCounter>),
     /// The number of its phrases, and the hits of each term.
     Phrases(Mutex<(u64, BTreeMap<u32, u64>)>),
 }
@@ -173,7 +173,9 @@ impl<'a, T: Task> Work<'a, T> {
         match self.needs.words {
             Words::Nothing | Words::Searched { .. } => Counting::Nothing,
             Words::Counted(_) if self.length > 1 => Counting::Phrases(Mutex::default()),
-            Words::Counted(_) | Words::All => Counting::All(TextCounter::new(self.mode, self.length)),
+            Words::Counted(_) | Words::All => {
+                Counting::All(Box::new(TextCounter::new(self.mode, self.length)))
+            }
         }
     }
 
