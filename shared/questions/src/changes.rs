@@ -242,7 +242,7 @@ impl Changes {
         if steps.len() < STEPS_MIN {
             let message = format!("{} has fewer than {STEPS_MIN} values that follow each other", self.by);
             let hint = "use a field of numbers or dates, or a shorter period. Keywords compare other groups";
-            return Err(ErrorKind::Invalid.error(message, hint).into());
+            return Err(ErrorKind::Invalid.error(message, hint));
         }
         let left_out = texts - steps.iter().map(|(_, texts)| texts.len()).sum::<usize>();
         if left_out > 0 {

@@ -125,9 +125,7 @@ impl Compare {
     /// Compares the target corpus with the reference corpus, each with its name. The limit applies to each side.
     pub fn ask<C: Join>(&self, sides: [(String, C); 2], options: &Options) -> Result<Compared, Error> {
         if let Some((name, _)) = sides.iter().find(|(_, count)| count.totals().total == 0) {
-            return Err(ErrorKind::Invalid
-                .error(format!("{name} has no words"), "choose another text")
-                .into());
+            return Err(ErrorKind::Invalid.error(format!("{name} has no words"), "choose another text"));
         }
         let [(_, a), (_, b)] = &sides;
         let mode = a.mode();
@@ -140,7 +138,7 @@ impl Compare {
             let [words_here, words_there] = totals;
             if here.max(there) == 0 {
                 let message = format!("\"{word}\" is in neither text");
-                return Err(ErrorKind::NotFound.error(message, "the table lists the words").into());
+                return Err(ErrorKind::NotFound.error(message, "the table lists the words"));
             }
             let comparison = Comparison { here, there, words_here, words_there };
             return Ok(Compared::Word(ExplainedWord::new(&word, &comparison)));

@@ -119,7 +119,7 @@ impl Question for Passage {
                 .error(message, "name one file, or select one stored text with the option documents")
         };
         if let Some(texts) = corpus.known_texts().filter(|texts| texts.len() != 1) {
-            return Err(not_one(texts.len()).into());
+            return Err(not_one(texts.len()));
         }
         let end = self.at.saturating_add(self.bytes);
         let window = self.at.saturating_sub(paragraphs::LOOK_BACK as u64)..end.saturating_add(1);
@@ -140,8 +140,7 @@ impl Question for Passage {
         let at = (self.at - window.start) as usize;
         if at > 0 && at >= text.len() {
             return Err(ErrorKind::Invalid
-                .error(format!("the text ends before byte {}", self.at), "choose an earlier position")
-                .into());
+                .error(format!("the text ends before byte {}", self.at), "choose an earlier position"));
         }
         let next = (text.len() > at + self.bytes as usize).then_some(end);
         let shown = paragraphs::start(&text, at)

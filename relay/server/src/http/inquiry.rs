@@ -45,10 +45,8 @@ struct Running<T> {
 
 impl<T: AsMut<Selected> + Send + 'static> Running<T> {
     fn step(&mut self, cluster: &Blocking, access: &Access) -> ApiResult<ServiceResult<Option<Response>>> {
-        let snapshot = match self.snapshot.take().map_or_else(|| self.inquiry.select(cluster), Ok) {
-            Ok(snapshot) => self.snapshot.insert(snapshot),
-            Err(error) => return Err(error.into()),
-        };
+        let snapshot = self.snapshot.take().map_or_else(|| self.inquiry.select(cluster), Ok)?;
+        let snapshot = self.snapshot.insert(snapshot);
 
         let mut bytes = 0;
         for texts in snapshot.texts.iter_mut().map(AsMut::as_mut) {

@@ -127,7 +127,7 @@ pub fn router(state: AppState) -> Router {
 }
 
 fn described(state: &AppState) -> Described {
-    questions::register_routes(Described::new(state))
+    with_cluster_routes(questions::register_routes(Described::new(state)))
         .of_server(routes!(health::live))
         .of_server(routes!(health::ready))
         .of_server_with_secret(routes!(metrics::show))
@@ -182,6 +182,10 @@ fn described(state: &AppState) -> Described {
         .of_room(Contribute, routes!(kv::watch::changes))
         .of_room(Contribute, routes!(kv::get))
         .of_room(Manage, routes!(kv::put, kv::remove))
+}
+
+fn with_cluster_routes(described: Described) -> Described {
+    described
         .of_room(View, routes!(cluster::show))
         .of_room(View, routes!(cluster::members))
         .of_room(View, routes!(safety::show))

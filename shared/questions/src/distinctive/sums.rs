@@ -16,6 +16,9 @@ enum Words {
     Hashed(Box<WordMap>),
 }
 
+/// Gives the sum of a word.
+pub type Lookup<'a> = Box<dyn FnMut(&[u8]) -> u64 + 'a>;
+
 impl Sums {
     pub fn of(lists: &[Table], corpus: &Corpus<'_>) -> Result<Sums, Error> {
         let total = lists.iter().map(|list| list.totals().total).sum();
@@ -32,7 +35,7 @@ impl Sums {
     }
 
     /// Looks up the words of one of the lists, which must come in byte order.
-    pub fn in_order(&self) -> Box<dyn FnMut(&[u8]) -> u64 + '_> {
+    pub fn in_order(&self) -> Lookup<'_> {
         let mut entries = match &self.words {
             Words::Sorted(all) => all.entries(),
             Words::Hashed(all) => return Box::new(|word| all.count(word)),
