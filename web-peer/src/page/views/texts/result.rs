@@ -1,7 +1,7 @@
 //! The result of a count.
 
 use crate::page::browser::address;
-use crate::page::browser::format::{bytes, count, percent, plural, rate, seconds};
+use crate::page::browser::format::{bytes, count, plural, rate, seconds};
 use crate::page::charts::ranking::{Entry, use_ranking};
 use crate::page::state::controller::use_controller;
 use crate::page::state::folder::{Folder, use_folder};
