@@ -1,6 +1,6 @@
 //! Keeps the word tables of a room's rows in memory. They are a cache, which a task fills after a question has lacked them.
 //!
-//! The task drops each run as soon as one of its blocks leaves the room, so no deleted word stays. It drops all once nobody asks.
+//! The task drops each run as soon as one of its blocks leaves the room, so no deleted word stays. It drops all once nobody asks, or the node ends.
 
 use super::hold::{next_loss, stored_blocks};
 use super::{Blocking, ServiceResult};
@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use stored::{Source as _, digest_of};
 use tokio::sync::{Notify, Semaphore, SemaphorePermit};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 use words::Mode;
 
 /// One permit for each byte that the word tables of this process may have.
@@ -94,6 +94,7 @@ impl Keeper {
             let goes_on = tokio::select! {
                 () = cache.is_wanted.notified() => true,
                 has_node = next_loss(&mut events) => has_node,
+                _ = self.node.ended() => false,
                 () = tokio::time::sleep_until(end) => {
                     cache.state.lock().used_at.is_some_and(|at| at.elapsed() < limits::ROW_TABLES_KEPT_FOR)
                 }
@@ -113,16 +114,21 @@ impl Keeper {
         let stored = stored_blocks(&self.node).await?;
         let is_stored = |blocks: &[BlockRef]| blocks.iter().all(|block| stored.contains(&block.hash));
 
-        for shelf in self.shelves.values_mut() {
-            shelf.has_changed |= shelf.runs.extract_if(.., |run| !is_stored(&run.blocks)).count() > 0;
+        for (mode, shelf) in &mut self.shelves {
+            if shelf.runs.extract_if(.., |run| !is_stored(&run.blocks)).count() > 0 {
+                cache.row_tables.state.lock().ready.remove(mode);
+                shelf.has_changed = true;
+            }
         }
+
+        let end = Instant::now() + limits::ROW_TABLES_BUILT_FOR;
         for (mode, groups) in wanted {
             let shelf = self.shelves.entry(mode).or_default();
             let mut known: BTreeSet<Hash> = shelf.runs.iter().flat_map(|run| run.table.groups()).collect();
             known.extend(&shelf.unfit);
             let lacking =
                 groups.into_iter().filter(|group| is_stored(group) && known.insert(digest_of(group)));
-            shelf.add(&self.node, mode, lacking.collect()).await?;
+            timeout_at(end, shelf.add(&self.node, mode, lacking.collect())).await.unwrap_or(Ok(()))?;
         }
 
         for (&mode, shelf) in self.shelves.iter_mut().filter(|(_, shelf)| shelf.has_changed) {
@@ -139,11 +145,7 @@ impl Keeper {
 impl Shelf {
     /// Makes runs of these groups, for as long as there is memory. Each waits for its turn like a question.
     async fn add(&mut self, node: &NodeHandle, mode: Mode, mut groups: VecDeque<Group>) -> ServiceResult<()> {
-        let end = Instant::now() + limits::ROW_TABLES_BUILT_FOR;
-        while !groups.is_empty()
-            && MEMORY.available_permits() >= RunTable::USUAL_BYTES
-            && Instant::now() < end
-        {
+        while !groups.is_empty() && MEMORY.available_permits() >= RunTable::USUAL_BYTES {
             let next: Vec<Group> = groups.iter().take(RunTable::GROUPS_MAX).cloned().collect();
             let run = Blocking::run(node.clone(), Queue::Questions, move |it| Ok(build(&it, mode, &next)));
             let built: ServiceResult<_> = run.await?;

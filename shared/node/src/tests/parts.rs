@@ -141,3 +141,21 @@ fn an_invited_tab_gets_no_part_of_a_private_text() {
     result(&mut room.cluster, room.server, id);
     assert!(room.cluster.blocks_of(room.tabs[0]).is_empty());
 }
+
+#[test]
+fn a_tab_that_stays_late_is_waited_for_less_and_less_often() {
+    let mut room = Room::new(1, 1, Permission::Manage);
+    let tab = room.tabs[0];
+    let mut waits = Vec::new();
+    for _ in 0..6 {
+        let result = room.count(&[50_000], |cluster| cluster.freeze(tab));
+        waits.push(result.micros >= 150_000);
+        room.cluster.thaw(tab);
+        room.cluster.run_for(Duration::from_millis(100));
+    }
+    assert_eq!(waits[..3], [true, true, false], "{waits:?}");
+
+    room.cluster.run_for(Duration::from_secs(30));
+    let result = room.count(&[50_000], |_| {});
+    assert!(room.bytes_of_tabs(&result)[0] > 0);
+}

@@ -192,8 +192,9 @@ pub(super) fn repeater(
     candidates(run, workers, running.task, &|_| true)
         .filter(|(_, worker)| worker.is_idle() && !worker.is_full && is_apart(worker))
         .filter(|(node, _)| is_cached(run, map, running.task, **node) || holds_all(**node))
-        .filter_map(|(node, _)| Some((run.late_at(running, *node, now)?, *node)))
+        .filter_map(|(node, worker)| Some((run.late_at(running, *node, now)?, worker.rank, *node)))
         .min()
+        .map(|(at, _, node)| (at, node))
 }
 
 /// Chooses a worker for a backup attempt at a straggling task.

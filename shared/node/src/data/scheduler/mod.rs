@@ -42,7 +42,7 @@ use base::ids::{JobId, Kind, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
 use collecting::Collection;
-use parts::Dispatches;
+use parts::{Dispatches, LateTab};
 use run::Run;
 use speeds::{Speed, Speeds};
 use std::collections::{BTreeMap, BTreeSet};
@@ -88,6 +88,8 @@ pub(crate) struct Scheduler {
     pub tables: TableMap,
     collections: Vec<Collection>,
     dispatches: Dispatches,
+    /// The tabs whose latest part a holder has finished first.
+    late_tabs: BTreeMap<NodeId, LateTab>,
     /// Jobs that have to be planned again, without a base.
     restarts: Vec<JobId>,
     /// Attempts up to this number may belong to the earlier layout of a job.
@@ -272,7 +274,8 @@ impl Scheduler {
         let Some(slice) = run.slice(task) else { return };
         worker.load += 1;
         let lacking = assignment::bytes_to_fetch(run, map, task, node);
-        if slice.tab.is_some() && lacking > 0 && worker.shares_link() {
+        let is_first_for_its_tab = slice.tab == Some(node) && run.states[task as usize].avoid.is_none();
+        if is_first_for_its_tab && lacking > 0 && worker.shares_link() {
             self.dispatches.attempts.push(start(run, context, task, node, 0));
             self.watch_at.get_or_insert(context.now + WATCH_INTERVAL);
             return;
@@ -307,6 +310,7 @@ impl Scheduler {
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: TaskMessage) {
         self.silent.remove(&from);
         let message = secrecy::checked_answer(context, from, message);
+        self.note_late_tabs(context, from, &message);
         if self.sets_aside(context, from, &message) {
             return;
         }

@@ -16,7 +16,7 @@ use crate::state_machine::Job;
 use crate::state_machine::migrate::levels;
 use crate::wire::peer::{Attempt, Manifest, TaskMessage};
 use base::ids::NodeId;
-use base::time::Duration;
+use base::time::{Duration, Time};
 use bytes::Bytes;
 
 /// A holder repeats a part after this time.
@@ -24,6 +24,16 @@ pub(super) const PART_TIME_MAX: Duration = Duration::from_millis(150);
 
 /// A smaller job ends before a tab has heard of it. The simulator's texts and tasks are smaller, and so is this limit there.
 const JOB_BYTES_MIN: u64 = 20_000;
+
+/// A tab that is late twice in a row gets no parts for a while, which doubles up to the maximum. They would pile up on a slow link.
+const PAUSE_MIN: Duration = Duration::from_secs(2);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+#[derive(Debug)]
+pub(super) struct LateTab {
+    pause: Duration,
+    since: Time,
+}
 
 /// The parts that wait for the leader to read their blocks.
 #[derive(Debug, Default)]
@@ -49,6 +59,7 @@ impl Scheduler {
         }
         let mut tabs: Vec<_> = self.workers(context).into_iter().collect();
         tabs.retain(|(_, worker)| worker.rank == Rank::Tab && worker.is_idle() && !worker.is_full);
+        tabs.retain(|(node, _)| self.late_tabs.get(node).is_none_or(|it| it.since + it.pause <= context.now));
         if tabs.iter().any(|(_, tab)| !tab.is_entrusted)
             && !secrecy::are_shared(context.machine, &job.documents)
         {
@@ -118,6 +129,23 @@ impl Scheduler {
     pub fn part_read(&mut self, name: BlockName, bytes: Option<Bytes>) {
         if let Some((_, progress)) = self.dispatches.blocks.iter_mut().find(|(known, _)| *known == name) {
             *progress = Progress::Done(bytes);
+        }
+    }
+
+    /// Learns from the first answer about a part whether its tab was late.
+    pub(super) fn note_late_tabs(&mut self, context: &Context<'_>, from: NodeId, message: &TaskMessage) {
+        let TaskMessage::Finished { attempt, .. } = message else { return };
+        let Some(run) = self.runs.get(&attempt.job) else { return };
+        let Some(tab) = run.slice(attempt.task).and_then(|slice| slice.tab) else { return };
+        if !run.running.values().any(|running| running.task == attempt.task && running.node == tab) {
+            return;
+        }
+
+        let earlier = self.late_tabs.remove(&tab);
+        self.late_tabs.retain(|node, _| context.is_online(*node));
+        if from != tab {
+            let pause = earlier.map_or(Duration::ZERO, |it| (it.pause * 2).clamp(PAUSE_MIN, PAUSE_MAX));
+            self.late_tabs.insert(tab, LateTab { pause, since: context.now });
         }
     }
 
