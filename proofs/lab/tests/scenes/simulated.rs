@@ -70,11 +70,12 @@ fn the_same_seed_passes_with_its_rule_intact() {
 
 #[test]
 fn tracing_does_not_change_a_run() {
-    let options =
-        Options { seed: RULES[0].seed, sabotage: Sabotage::named(RULES[0].name), ..Options::default() };
-    let untraced = simulator::run(options).violation;
-    assert!(untraced.is_some());
-    assert_eq!(TracedRun::new(options).advance(usize::MAX).unwrap().violation, untraced);
+    let fails = |seed| {
+        let options = Options { seed, sabotage: Sabotage::named(RULES[0].name), ..Options::default() };
+        Some((options, simulator::run(options).violation?))
+    };
+    let (options, untraced) = (RULES[0].seed..).take(100).find_map(fails).unwrap();
+    assert_eq!(TracedRun::new(options).advance(usize::MAX).unwrap().violation, Some(untraced));
 }
 
 #[test]
