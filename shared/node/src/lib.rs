@@ -34,6 +34,7 @@ mod requests;
 pub mod safety;
 mod settle;
 pub mod sight;
+mod sorting;
 pub mod state_machine;
 mod steps;
 #[cfg(test)]

@@ -6,6 +6,7 @@
 use super::blocks::holdings::HolderMap;
 use super::blocks::placement::{self, Place};
 use crate::context::Context;
+use crate::sorting;
 use crate::state_machine::{Command, JobResult, JobState};
 use crate::wire::peer::Manifest;
 use base::collections::map_of;
@@ -148,7 +149,7 @@ impl Retention {
                 idle.push((unused_for < IN_USE_FOR, finished_at, job.id, result));
             }
         }
-        idle.sort_by_key(|(is_in_use, finished_at, id, _)| (*is_in_use, *finished_at, *id));
+        sorting::sort_by_key(&mut idle, |(is_in_use, finished_at, id, _)| (*is_in_use, *finished_at, *id));
         let mut chosen = Vec::new();
         for (_, _, id, result) in idle {
             if lacking.is_empty() {

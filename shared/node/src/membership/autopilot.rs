@@ -13,6 +13,7 @@
 
 use super::machines::{self, Machine};
 use crate::config::{Mutation, NodeConfig};
+use crate::sorting;
 use crate::state_machine::MemberPolicy;
 use crate::wire::session::Eligibility;
 use base::ids::{Kind, NodeId};
@@ -214,8 +215,8 @@ impl Facts<'_> {
         if gone.len() > prune_max && !config.broken(Mutation::MajoritiesArePruned) {
             return None;
         }
-        gone.sort_unstable();
-        eligible.sort_unstable();
+        sorting::sort(&mut gone);
+        sorting::sort(&mut eligible);
         let mut reserve: Vec<Rank> = eligible.iter().chain(&gone).copied().collect();
         let promotable =
             self.membership.learners.iter().filter(|learner| self.is_promotable(**learner, config));
@@ -245,7 +246,7 @@ impl Facts<'_> {
         if is_spread {
             self.keep_offline_machines(&mut eligible, &reserve);
         }
-        eligible.sort_unstable();
+        sorting::sort(&mut eligible);
         let chosen = with_servers_on_trial(eligible, is_spread);
         let chosen = self.not_below_the_floor(chosen, &reserve, is_spread, config);
         (!chosen.is_empty()).then_some(chosen)

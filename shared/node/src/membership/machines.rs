@@ -1,5 +1,6 @@
 //! Machines as failure domains: spreads votes across them, and computes how many can fail.
 
+use crate::sorting;
 use base::ids::{Kind, NodeId};
 use base::limits;
 use serde::{Deserialize, Serialize};
@@ -56,7 +57,7 @@ pub(crate) fn is_spread(voters: &BTreeMap<Machine, usize>, servers: &BTreeMap<Ma
 pub(crate) fn spare(online: &BTreeMap<Machine, usize>, needed: usize) -> usize {
     let mut left: usize = online.values().sum();
     let mut counts: Vec<usize> = online.values().copied().collect();
-    counts.sort_unstable_by(|one, other| other.cmp(one));
+    sorting::sort_by_key(&mut counts, |count| std::cmp::Reverse(*count));
     let survives = |count: &&usize| {
         left = left.saturating_sub(**count);
         left >= needed

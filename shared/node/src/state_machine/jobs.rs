@@ -3,6 +3,7 @@
 use super::apply::{Change, StateMachine};
 use super::command::{Command, Rejection};
 use super::state::{Author, DeletedResult, Deletion, Job, JobOptions, JobState, LeftOut};
+use crate::sorting;
 use base::collections::set_of;
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
@@ -319,7 +320,7 @@ impl StateMachine {
     fn ended_jobs(&self) -> Vec<&Job> {
         let mut ended: Vec<&Job> =
             self.state.jobs.values().filter(|job| job.state != JobState::Running).collect();
-        ended.sort_unstable_by_key(|job| (job.submitted_at, job.id));
+        sorting::sort_by_key(&mut ended, |job| (job.submitted_at, job.id));
         ended
     }
 

@@ -14,6 +14,7 @@ use crate::compute::server::{IS_BUILT_IN, word_tables};
 use crate::config::Mutation;
 use crate::context::Context;
 use crate::contract::{BlockName, BlockOp};
+use crate::sorting;
 use crate::state_machine::{JobState, State};
 use crate::wire::peer::Manifest;
 use base::ids::Kind;
@@ -354,7 +355,7 @@ fn is_in_use(state: &State, held: &Held) -> bool {
 
 /// Selects the least recently used blocks until they add up to `excess` bytes.
 fn least_used(mut spare: Vec<(BlockName, &Held)>, mut excess: u64) -> Vec<BlockName> {
-    spare.sort_unstable_by_key(|(name, held)| (held.touched, *name));
+    sorting::sort_by_key(&mut spare, |(name, held)| (held.touched, *name));
     let mut names = Vec::new();
     for (name, held) in spare {
         if excess == 0 {

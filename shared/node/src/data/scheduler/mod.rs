@@ -89,7 +89,7 @@ pub(crate) struct Scheduler {
     collections: Vec<Collection>,
     dispatches: Dispatches,
     /// The tabs whose latest part a holder has finished first.
-    late_tabs: BTreeMap<NodeId, LateTab>,
+    late_tabs: Vec<LateTab>,
     /// Jobs that have to be planned again, without a base.
     restarts: Vec<JobId>,
     /// Attempts up to this number may belong to the earlier layout of a job.

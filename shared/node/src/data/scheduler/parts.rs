@@ -31,6 +31,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
 pub(super) struct LateTab {
+    tab: NodeId,
     pause: Duration,
     since: Time,
 }
@@ -59,7 +60,9 @@ impl Scheduler {
         }
         let mut tabs: Vec<_> = self.workers(context).into_iter().collect();
         tabs.retain(|(_, worker)| worker.rank == Rank::Tab && worker.is_idle() && !worker.is_full);
-        tabs.retain(|(node, _)| self.late_tabs.get(node).is_none_or(|it| it.since + it.pause <= context.now));
+        for late in self.late_tabs.iter().filter(|late| context.now < late.since + late.pause) {
+            tabs.retain(|(node, _)| *node != late.tab);
+        }
         if tabs.iter().any(|(_, tab)| !tab.is_entrusted)
             && !secrecy::are_shared(context.machine, &job.documents)
         {
@@ -141,11 +144,11 @@ impl Scheduler {
             return;
         }
 
-        let earlier = self.late_tabs.remove(&tab);
-        self.late_tabs.retain(|node, _| context.is_online(*node));
+        let earlier = self.late_tabs.iter().find(|late| late.tab == tab).map(|late| late.pause);
+        self.late_tabs.retain(|late| late.tab != tab && context.is_online(late.tab));
         if from != tab {
-            let pause = earlier.map_or(Duration::ZERO, |it| (it.pause * 2).clamp(PAUSE_MIN, PAUSE_MAX));
-            self.late_tabs.insert(tab, LateTab { pause, since: context.now });
+            let pause = earlier.map_or(Duration::ZERO, |pause| (pause * 2).clamp(PAUSE_MIN, PAUSE_MAX));
+            self.late_tabs.push(LateTab { tab, pause, since: context.now });
         }
     }
 

@@ -2,6 +2,7 @@
 //! `docs/decisions/0007-a-table-in-ranges.md`.
 
 use crate::compute::{Landmark, Reduced};
+use crate::sorting;
 use crate::state_machine::{JobResult, TablePart, WorkerShare};
 use base::limits;
 use std::collections::BTreeMap;
@@ -123,7 +124,7 @@ fn splitters(
             before = *offset;
         }
     }
-    places.sort_unstable();
+    sorting::sort(&mut places);
     let step = all_bytes.div_ceil(ranges);
     let mut splitters: Vec<Vec<u8>> = Vec::new();
     let (mut passed, mut next) = (0u64, step);

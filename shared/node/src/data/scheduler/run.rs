@@ -8,6 +8,7 @@ use crate::compute::TaskOutput;
 use crate::context::Context;
 use crate::contract::BlockName;
 use crate::data::tasks::{Cut, Slice, bytes_of};
+use crate::sorting;
 use crate::state_machine::{Command, Job, JobKind, JobResult, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Stage, WorkerProgress};
 use base::collections::map_of;
@@ -430,7 +431,7 @@ impl Run {
             return (REDUCE_TIMEOUT + fetching) * 2u32.pow(timeouts);
         }
         let mut sorted = self.durations.clone();
-        sorted.sort_unstable();
+        sorting::sort(&mut sorted);
         let median = sorted.get(sorted.len() / 2).copied().unwrap_or_default();
         TASK_TIMEOUT_MIN.max(median * STRAGGLER_FACTOR) * 2u32.pow(timeouts)
     }

@@ -2,6 +2,7 @@
 //!
 //! This file has those readers' rules, and applies them once. They must never change, since every member has to find the same.
 
+use crate::sorting;
 use crate::state_machine::texts::Trashed;
 use crate::state_machine::{BlockRef, Change, Document, State, StateMachine, TextFields};
 use base::ids::DocumentId;
@@ -79,7 +80,7 @@ impl<'a> Reader<'a> {
             versions.entry(*current).or_default().push(*earlier);
         }
         for earlier in versions.values_mut() {
-            earlier.sort_by_key(|id| self.0.documents[id].added_at);
+            sorting::sort_by_key(earlier, |id| self.0.documents[id].added_at);
         }
 
         let current = self.texts().filter(|text| !replaced.contains_key(&text.id)).collect();
@@ -124,7 +125,7 @@ impl<'a> Reader<'a> {
 
     /// The first text of each set is the one that counts.
     fn sets_of_copies(&self, mut texts: Vec<&'a Document>) -> Vec<Vec<DocumentId>> {
-        texts.sort_by_key(|text| {
+        sorting::sort_by_key(&mut texts, |text| {
             (text.expires_at.is_some(), self.fields_of(text).is_empty(), Reverse(text.added_at), text.id)
         });
 
