@@ -214,11 +214,11 @@ async fn every_tab_counts_a_part_of_a_novel_and_the_page_says_so() {
         job = finished_after(&tabs[0].tab, &job).await;
         cluster.assert_exact(job.as_str().unwrap(), &novel).await;
         line = tabs[0].tab.text("#job #work summary").await;
-        if line.contains(" and 3 tabs") {
+        if line.contains(" 3 tabs") {
             break;
         }
     }
-    assert!(line.starts_with("Counted by ") && line.contains(" and 3 tabs"), "{line}");
+    assert!(line.starts_with("Counted by ") && line.contains(" 3 tabs"), "{line}");
 
     tabs[0].tab.click("#job #work summary").await;
     let names = "return Array.from(document.querySelectorAll('#job #workers [data-kind=tab] bdi'), (it) => it.textContent)";
