@@ -150,6 +150,10 @@ class Interfaces:
         command = [self.room.program, *arguments, "--json", "--local", *self.texts.options(), files]
         return subprocess.check_output(command, stderr=subprocess.DEVNULL)
 
+    def plain_count(self) -> bytes:
+        column = [option for option in self.texts.options() if option.startswith("--column")]
+        return subprocess.check_output([self.room.program, "count", "--json", "--local", *column, self.texts.path])
+
     def command(self, question: Question, word: str) -> object:
         return self.room.run(*question.arguments(word), "--json")
 
@@ -168,7 +172,11 @@ class Interfaces:
 
 
 def path_of(question: Question, word: str) -> str:
-    return f"{question.route}?{urllib.parse.urlencode(question.parameters(word))}"
+    parameters = question.parameters(word)
+    # The route's `limit` is that of a page, and the command's that of each group.
+    if question.route == "words" and "by" in parameters:
+        parameters["top"] = parameters.pop("limit")
+    return f"{question.route}?{urllib.parse.urlencode(parameters)}"
 
 
 def open_tab(tab: Tab, room: Room) -> Callable[[Question, str], Timed]:
@@ -200,7 +208,7 @@ def measure(program: str, texts: Texts) -> dict[str, list[float]]:
         room.run("words", "--limit=1")
         time.sleep(5)
 
-        counts = [timed(lambda: interfaces.on_files("count")).seconds for _ in range(5)]
+        counts = [timed(interfaces.plain_count).seconds for _ in range(5)]
         for ask in (interfaces.command, interfaces.local, interfaces.http, interfaces.python):
             ask_all(ask)
         with Tab() as tab:
