@@ -45,7 +45,8 @@ async fn files_and_stored_texts_give_the_same_answers() {
             without_documents(answer.json())
         };
         let mut here = ask(&["--local", files]).await;
-        let sent = ask(&[files]).await;
+        let mut sent = ask(&[files]).await;
+        assert!(sent.as_object_mut().unwrap().remove("work").is_some(), "{question:?}");
         if sent.get("cursor").is_some_and(Value::is_string) {
             // It stops when it has what is wanted.
             (here["hits"], here["cursor"]) = (Value::Null, sent["cursor"].clone());
