@@ -189,7 +189,7 @@ fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
         let fingerprint = ObjectBuilder::new().description(Some(about)).schema_type(Type::String);
         answer.properties.insert("fingerprint".into(), fingerprint.into());
 
-        let about = "Who has counted, and who has answered.";
+        let about = "The members that have counted, and the one that has answered.";
         let work = Ref::builder().ref_location_from_schema_name(Work::name()).description(Some(about));
         answer.properties.insert("work".into(), RefOr::Ref(work.build()));
 

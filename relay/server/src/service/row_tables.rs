@@ -1,6 +1,7 @@
 //! Keeps the word tables of a room's rows in memory. They are a cache, which a task fills after a question has lacked them.
 //!
-//! The task drops each run as soon as one of its blocks leaves the room, so no deleted word stays. It drops all once nobody asks, or the node ends.
+//! The task drops each run as soon as one of its blocks leaves the room, so no deleted word stays.
+//! It drops all runs when the questions stop or the node ends.
 
 use super::hold::{next_loss, stored_blocks};
 use super::{Blocking, ServiceResult};

@@ -3,7 +3,7 @@
 use crate::{Corpus, Error};
 use words::{Table, WordMap};
 
-/// Up to this many lists are merged, and each is then read beside the sum. For more, that would take longer than hashing their words.
+/// Up to this many lists are merged, and each is then read alongside the sum. For more, that would take longer than hashing their words.
 const MERGED_LISTS_MAX: usize = 32;
 
 pub struct Sums {
@@ -34,7 +34,7 @@ impl Sums {
         Ok(Sums { total, words: Words::Hashed(all) })
     }
 
-    /// Looks up the words of one of the lists, which must come in byte order.
+    /// Looks up the words of one of the lists, which must be asked for in byte order.
     pub fn in_order(&self) -> Lookup<'_> {
         let mut entries = match &self.words {
             Words::Sorted(all) => all.entries(),

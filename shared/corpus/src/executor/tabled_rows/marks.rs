@@ -7,10 +7,10 @@ use crate::tasks::Terms;
 use search::Query;
 use words::Lexicon;
 
-/// Searching a run for up to this many ids is faster than looking up each of its own.
+/// Searching a run for up to this many ids is faster than looking up every id in it.
 const FEW_IDS: usize = 4;
 
-/// Finding up to this many words in a run is faster than looking up each of its own.
+/// Finding up to this many words in a run is faster than looking up every word of the run.
 const FOUND_WORDS_MAX: usize = 2_000;
 
 /// A value for each id of the lexicon.

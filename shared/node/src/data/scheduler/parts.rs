@@ -25,7 +25,7 @@ pub(super) const PART_TIME_MAX: Duration = Duration::from_millis(150);
 /// A smaller job ends before a tab has heard of it. The simulator's texts and tasks are smaller, and so is this limit there.
 const JOB_BYTES_MIN: u64 = 20_000;
 
-/// A tab that is late twice in a row gets no parts for a while, which doubles up to the maximum. They would pile up on a slow link.
+/// After two consecutive late parts, a tab gets none for a pause that doubles each time. They would pile up on a slow link.
 const PAUSE_MIN: Duration = Duration::from_secs(2);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
