@@ -63,6 +63,7 @@ impl Importer {
                 let Attachment::Bytes(bytes) = attachment else { return Err(unexpected()) };
                 let texts = bytes.subarray(0, group.text_bytes).to_vec();
                 let columns = bytes.subarray(group.text_bytes, bytes.length()).to_vec();
+                bridge::release(&bytes);
                 self.add(NewGroup::decode(texts, &columns).map_err(|_| unexpected())?, group.text_columns)
                     .await?;
             }

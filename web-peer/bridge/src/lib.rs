@@ -14,5 +14,5 @@ mod message;
 mod node_worker;
 pub mod on_demand;
 
-pub use message::{Attachment, BUILDING, READY, fits, from_value, in_pieces, post, post_with};
+pub use message::{Attachment, BUILDING, READY, fits, from_value, in_pieces, post, post_with, release};
 pub use node_worker::*;

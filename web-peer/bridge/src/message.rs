@@ -5,7 +5,7 @@ use js_sys::{Array, Uint8Array};
 use serde::{Serialize, de::DeserializeOwned};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{Blob, MessagePort};
+use web_sys::{Blob, MessageChannel, MessagePort};
 
 /// What a worker posts, as a plain string, once its Wasm runs and listens. Messages before that would be lost.
 pub const READY: &str = "ready";
@@ -17,6 +17,8 @@ const BRIDGE_VERSION: u8 = 3;
 
 /// Tabs and their workers trust each other; this only keeps a mistake from eating all memory.
 const MESSAGE_BYTES_MAX: usize = 64 << 20;
+
+const RELEASED_BYTES_MIN: u32 = 64 << 10;
 
 #[wasm_bindgen]
 extern "C" {
@@ -105,6 +107,21 @@ pub fn from_value<T: DeserializeOwned>(value: &JsValue) -> Result<(T, Attachment
 fn decode<T: DeserializeOwned>(value: &JsValue) -> Result<T, DecodeError> {
     let bytes = value.dyn_ref::<Uint8Array>().ok_or(DecodeError::Malformed)?;
     codec::decode(BRIDGE_VERSION, &bytes.to_vec(), MESSAGE_BYTES_MAX)
+}
+
+/// Frees a large array that has been read. Chromium would collect about 64 MB of them in each worker first, even of detached ones.
+///
+/// The array moves into a message that nobody receives. That takes a millisecond for each megabyte, so only imports do it.
+pub fn release(array: &Uint8Array) {
+    if array.length() >= RELEASED_BYTES_MIN
+        && let Ok(channel) = MessageChannel::new()
+    {
+        let sender = channel.port1();
+        let _left_to_the_collector =
+            sender.unchecked_ref::<Target>().post_message(&JsValue::NULL, &Array::of1(&array.buffer()));
+        channel.port2().close();
+        sender.close();
+    }
 }
 
 /// Splits items into batches, keeping their order. An item above `bytes_max` forms its own batch.

@@ -310,7 +310,9 @@ impl BlobFile {
 
         let end = (self.at + SLICE_BYTES).min(self.blob.size());
         let slice = self.blob.slice_with_f64_and_f64(self.at, end)?;
-        self.slice = Uint8Array::new(&self.reader.as_ref()?.read_as_array_buffer(&slice)?.into()).to_vec();
+        let bytes = Uint8Array::new(&self.reader.as_ref()?.read_as_array_buffer(&slice)?.into());
+        self.slice = bytes.to_vec();
+        bridge::release(&bytes);
         (self.at, self.taken) = (end, 0);
         Ok(())
     }

@@ -11,12 +11,14 @@ use std::collections::VecDeque;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, Url};
 
-const BATCH_BYTES: u32 = 2 << 20;
+const BATCH_BYTES: u32 = 1 << 20;
 
 /// With several, the page has rows to store while the next batch is read.
 const BATCHES_AHEAD_MAX: usize = 3;
 
-const POLL_INTERVAL_MS: f64 = 10.0;
+/// The pause between two requests doubles, since each leaves some garbage.
+const PAUSE_MIN_MS: f64 = 4.0;
+const PAUSE_MAX_MS: f64 = 128.0;
 
 #[wasm_bindgen]
 extern "C" {
@@ -68,11 +70,13 @@ impl Pacing {
 
 fn wait_until_revoked(url: &str) {
     let cell = shared_cell();
+    let mut pause_ms = PAUSE_MIN_MS;
     while is_valid(url) {
         // A browser that refuses to sleep polls without a pause.
         if let Ok(cell) = &cell {
-            let _timed_out = Atomics::wait_with_timeout(cell, 0, 0, POLL_INTERVAL_MS);
+            let _timed_out = Atomics::wait_with_timeout(cell, 0, 0, pause_ms);
         }
+        pause_ms = (pause_ms * 2.0).min(PAUSE_MAX_MS);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::calls::replies;
 use super::signal::{Signal, Signals};
-use bridge::{ToWorker, from_value, post};
+use bridge::{ToWorker, from_value, post, release};
 use futures_channel::oneshot;
 use node::api::RequestError;
 use wasm_bindgen::prelude::*;
@@ -12,7 +12,10 @@ use web_sys::{MessageEvent, MessagePort};
 pub fn serve(port: &MessagePort, signals: Signals) {
     let back = port.clone();
     let on_message = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
-        let Ok((ToWorker::Requests { id, requests }, _)) = from_value(&event.data()) else { return };
+        let message = event.data();
+        let Ok((ToWorker::Requests { id, requests }, _)) = from_value(&message) else { return };
+        release(message.unchecked_ref());
+
         let mut answers = Vec::new();
         for request in requests {
             let (reply, answer) = oneshot::channel();
