@@ -19,6 +19,9 @@ const COUNTER_SCRIPT: &str = "counter_loader.js";
 
 const COUNTERS_MAX: u16 = 16;
 
+/// Such a task ends sooner than a new worker has loaded its code and its dictionaries, and has become fast.
+const SMALL_TASK_BYTES_MAX: usize = 2 << 20;
+
 /// After this many failed starts, queued tasks fail. The next task tries again: the relay that serves the script may be
 /// back.
 const STARTS_MAX: u32 = 3;
@@ -61,6 +64,7 @@ enum State {
     Busy {
         task: ComputeTask,
         inputs_missing: usize,
+        input_bytes: usize,
     },
 }
 
@@ -95,8 +99,12 @@ impl Pool {
         self.assign(blocks);
     }
 
-    /// Cancels a task. A busy worker cannot receive messages, so it is terminated and replaced.
+    /// Cancels a task. A busy worker cannot receive messages, so it is terminated and replaced. A small task is left to end.
     pub fn cancel(&mut self, ticket: Ticket, blocks: &mut Blocks) {
+        if self.counters.iter().any(|counter| counter.ticket() == Some(ticket) && counter.ends_soon()) {
+            return;
+        }
+
         self.waiting.retain(|task| task.ticket != ticket);
         self.counters.retain(|counter| counter.ticket() != Some(ticket));
         self.warm_up();
@@ -240,22 +248,27 @@ impl Counter {
         }
     }
 
+    fn ends_soon(&self) -> bool {
+        matches!(self.state, State::Busy { inputs_missing: 0 | 1, input_bytes: ..=SMALL_TASK_BYTES_MAX, .. })
+    }
+
     fn begin(&mut self, task: ComputeTask) {
-        self.state = State::Busy { inputs_missing: task.inputs.len(), task };
+        self.state = State::Busy { inputs_missing: task.inputs.len(), input_bytes: 0, task };
         self.run_if_complete();
     }
 
     fn bring(&mut self, name: BlockName, bytes: &Bytes) {
         let attached = Attachment::Bytes(Uint8Array::from(bytes.as_ref()));
         let _torn_down = post_with(&self.worker, &ToCounter::Input { name }, attached);
-        if let State::Busy { inputs_missing, .. } = &mut self.state {
+        if let State::Busy { inputs_missing, input_bytes, .. } = &mut self.state {
             *inputs_missing = inputs_missing.saturating_sub(1);
+            *input_bytes += bytes.len();
         }
         self.run_if_complete();
     }
 
     fn run_if_complete(&self) {
-        if let State::Busy { task, inputs_missing: 0 } = &self.state {
+        if let State::Busy { task, inputs_missing: 0, .. } = &self.state {
             let ComputeTask { ticket, function, inputs } = task.clone();
             self.tell(&ToCounter::Run { ticket, function, inputs });
         }
