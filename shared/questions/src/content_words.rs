@@ -11,10 +11,13 @@ use std::collections::BTreeMap;
 use tables::Sheet;
 use words::{Mode, WordOptions, for_each_token};
 
-/// Of larger corpora, only the beginning of each segment is examined.
-const SAMPLE_BYTES: u64 = 32 << 20;
+/// Of larger corpora, only the beginning of each segment is examined. Every tab of a room asks, and a word that is missing from half a
+/// million is no topic.
+const SAMPLE_BYTES: u64 = 3 << 20;
 /// A sample has this much of each segment at least, so that short texts are read whole.
 const SAMPLED_BYTES_MIN: usize = 4 << 10;
+/// Of more texts, only a share of the short ones is read.
+const WHOLE_TEXTS_MAX: usize = 2_000;
 
 /// The different stop words that tell the language of a sentence.
 const VOTES_MIN: usize = 2;
@@ -56,12 +59,17 @@ impl Question for ContentWords {
         let lists = Lists::new(corpus.mode(), &options.stop_lists);
         let tally = Mutex::new(Tally::new(&lists));
         let stride = corpus.bytes().unwrap_or(0).div_ceil(SAMPLE_BYTES).max(1) as usize;
+        let has_many_texts = stride > 1 && corpus.texts()?.len() > WHOLE_TEXTS_MAX;
         corpus.read(
             &Scan::all_words(corpus.mode()),
             None,
             &|| (),
             &|(), segment| {
                 let text = segment.own();
+                if has_many_texts && text.len() <= SAMPLED_BYTES_MIN && !is_drawn(text, stride) {
+                    return Ok(());
+                }
+
                 let sampled = (text.len() / stride).max(SAMPLED_BYTES_MIN).min(text.len());
                 let sentences = lists.sentences(&text[..sampled]);
                 tally.lock().add(&sentences);
@@ -86,6 +94,13 @@ impl Answer for ContentWordList {
             rows: self.words.iter().map(|word| row![word.as_str()]).collect(),
         }
     }
+}
+
+/// Chooses one text in `stride`, whatever the order in which they are read.
+fn is_drawn(text: &[u8], stride: usize) -> bool {
+    let hash =
+        text.iter().take(64).fold(0_u32, |hash, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x9e37_79b9));
+    ((hash >> 8) as usize).is_multiple_of(stride)
 }
 
 /// The stop lists, with a number for each word. A language is the position of its list.
