@@ -43,6 +43,9 @@ use work::{Counting, Work};
 
 const FIRST_WAVE_GROUPS: usize = 8;
 
+/// Each thread needs the figures of all words that are looked up, which can be a whole word list. One thread looks up more than these.
+const SHARED_TERMS_MAX: usize = 100_000;
+
 impl Corpus<'_> {
     /// Does a task for all texts.
     pub fn run<T: Task>(&self, task: &T) -> Result<T::Output, Error> {
@@ -67,7 +70,10 @@ impl Corpus<'_> {
             Origin::Stream(stream) if work.needs_whole_texts() => execution.run_on_kept(stream)?,
             Origin::Stream(_) => execution.run_on_stream()?,
         }
-        Ok(task.finish(shares.into_sum()?, self.texts()?))
+
+        let mut findings = shares.into_sum()?;
+        task.settle(&mut findings, self.machine())?;
+        Ok(task.finish(findings, self.texts()?))
     }
 }
 
@@ -203,9 +209,10 @@ impl<T: Task> Execution<'_, T> {
         let kept = self.corpus.kept_words(stream)?;
         let picks = self.corpus.texts()?.picks_of_singles(self.classes).collect();
 
-        // Each thread would need the figures of all words that are looked up, which can be a whole word list.
         let machine = self.corpus.machine();
-        let threads = if matches!(self.work.needs.words, Words::All) { machine.threads() } else { 1 };
+        let is_large =
+            matches!(self.work.needs.words, Words::Counted(terms) if terms.len() > SHARED_TERMS_MAX);
+        let threads = if is_large { 1 } else { machine.threads() };
         kept.for_each(machine, threads, picks, &|pick, counts| {
             self.shares.with(|findings| self.work.visit_counts(pick, counts, findings))
         })

@@ -8,6 +8,7 @@ mod holders;
 mod numbering;
 mod order;
 mod recent;
+mod repeated;
 mod row_list;
 pub(crate) mod row_tables;
 

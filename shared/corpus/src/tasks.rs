@@ -18,6 +18,7 @@ pub use tally::{Measure, Places, Tallied, Tally};
 pub use terms::Terms;
 
 use crate::patterns::Pattern;
+use crate::storage::Machine;
 use crate::{Budget, Error, Texts};
 use search::{Query, Segment, Span, for_each_hit_of_any};
 use serde::de::DeserializeOwned;
@@ -80,6 +81,11 @@ pub trait Task: Serialize + DeserializeOwned + Sync {
     /// The index of the last text that can still change the findings, if not all can.
     fn last_needed(&self, _findings: &Self::Findings) -> Option<usize> {
         None
+    }
+
+    /// Prepares the findings of all pieces for [`Task::finish`], if that is worth several threads.
+    fn settle(&self, _all: &mut Self::Findings, _machine: &dyn Machine) -> Result<(), Error> {
+        Ok(())
     }
 
     /// Turns the findings of all pieces into the result.

@@ -222,20 +222,30 @@ impl Texts {
         names.into_iter().map(|(_, name)| name.clone()).collect()
     }
 
-    /// Visits the index and the content of each text whose content is known, in any order.
-    pub fn for_each_content(&self, mut visit: impl FnMut(usize, Content)) {
+    /// Visits the index and the content of each text that may be equal to another, in any order.
+    pub fn for_each_repeated(&self, mut visit: impl FnMut(usize, Content)) {
+        let mut of_singles = Vec::new();
         for (text, index) in self.singles.iter().zip(self.numbering.indexes_of_singles()) {
             if let Some(content) = text.content {
                 visit(*index as usize, content);
+                of_singles.push(content.digest);
             }
         }
+        of_singles.sort_unstable();
 
-        for group in 0..self.list().groups() {
-            let columns = self.list().columns(group);
-            let contents = columns.digests.iter().zip(&columns.lengths);
-            for (index, (digest, bytes)) in self.numbering.indexes_of_group(group).iter().zip(contents) {
-                if *index != NONE {
-                    visit(*index as usize, Content { digest: digest.text, bytes: (*bytes).into() });
+        let list = self.list();
+        for group in 0..list.groups() {
+            let columns = list.columns(group);
+            let indexes = self.numbering.indexes_of_group(group);
+            for (row, is_repeated) in list.repeated()[list.slots_of(group)].iter().enumerate() {
+                let digest = || columns.digests[row].text;
+                let has_equal =
+                    *is_repeated || !of_singles.is_empty() && of_singles.binary_search(&digest()).is_ok();
+                if has_equal && indexes[row] != NONE {
+                    visit(
+                        indexes[row] as usize,
+                        Content { digest: digest(), bytes: columns.lengths[row].into() },
+                    );
                 }
             }
         }
@@ -308,7 +318,7 @@ impl Texts {
 
     /// The single texts that are in a class. Without classes, all are in the first.
     pub(crate) fn picks_of_singles(&self, classes: Option<&Classes>) -> impl Iterator<Item = Pick> {
-        picks(self.numbering.indexes_of_singles(), classes)
+        picks((0..).zip(self.numbering.indexes_of_singles()), classes)
     }
 
     /// The selected rows of a group that are in a class.
@@ -317,7 +327,18 @@ impl Texts {
         group: usize,
         classes: Option<&Classes>,
     ) -> impl Iterator<Item = Pick> {
-        picks(self.numbering.indexes_of_group(group), classes)
+        picks((0..).zip(self.numbering.indexes_of_group(group)), classes)
+    }
+
+    /// Those of them that are at these positions.
+    pub(crate) fn picks_at(
+        &self,
+        group: usize,
+        positions: Vec<u32>,
+        classes: Option<&Classes>,
+    ) -> impl Iterator<Item = Pick> {
+        let indexes = self.numbering.indexes_of_group(group);
+        picks(positions.into_iter().map(|position| (position, &indexes[position as usize])), classes)
     }
 
     /// The groups that have such rows.
@@ -328,8 +349,12 @@ impl Texts {
     }
 }
 
-fn picks(indexes: &[u32], classes: Option<&Classes>) -> impl Iterator<Item = Pick> {
-    let selected = (0..).zip(indexes).filter(|(_, index)| **index != NONE);
+/// Takes positions, each with its index.
+fn picks<'a>(
+    indexes: impl Iterator<Item = (u32, &'a u32)>,
+    classes: Option<&Classes>,
+) -> impl Iterator<Item = Pick> {
+    let selected = indexes.filter(|(_, index)| **index != NONE);
     let pick = move |(position, &index): (u32, &u32)| Pick {
         position,
         index,

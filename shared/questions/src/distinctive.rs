@@ -1,17 +1,18 @@
 //! The keywords of each text, part or group, compared with all the others.
 
-mod sums;
+mod elsewhere;
+mod ranking;
 
 use crate::report::{Block, counted, row};
 use crate::{Answer, Corpus, Error, ErrorKind, Hidden, Options, Question, check_range};
 use corpus::tasks::{ClassKeyword, Lists, Range, Ranges, Terms};
-use corpus::{Budget, Classes, Group, NONE, Pace, ROW_BYTES};
-use measures::{Comparison, Keyness, Keyword, Keywords, Part};
+use corpus::{Classes, Group, NONE, ROW_BYTES};
+use measures::{Keyness, Keyword, Part};
+use ranking::Ranking;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use sums::Sums;
 use tables::Sheet;
-use words::{Entry, Mode, Table};
+use words::{Mode, Table};
 
 const TOP_MAX: usize = 1000;
 
@@ -170,65 +171,26 @@ impl Distinctive {
     ) -> Result<Vec<Found>, Error> {
         // Like is compared with like: the texts without the field, which come last, are no reference for two values or more.
         let apart = groups.iter().position(|(value, _)| value.is_none()).filter(|_| groups.len() > 2);
-        let mut all = Sums::of(&lists[..apart.unwrap_or(lists.len())], corpus)?;
+        let references = apart.unwrap_or(lists.len());
+        let mut rankings: Vec<_> =
+            elsewhere::sizes(&lists, references).map(|sizes| Ranking::new(self, sizes)).collect();
 
         let mut held: usize = lists.iter().map(|list| list.as_bytes().len()).sum();
-        let mut found = Vec::new();
-        for (group, list) in lists.iter().enumerate() {
-            if Some(group) == apart {
-                all = Sums::of(&lists, corpus)?;
+        elsewhere::for_each(&lists, references, corpus.budget(), &mut |group, word, counts| {
+            let ranking = &mut rankings[group];
+            let is_candidate = counts[0] >= self.min && ranking.admits(counts) && !hidden.hides(word);
+            if is_candidate && ranking.offer(word, counts) {
+                held += ROW_BYTES;
+                corpus.check_memory(held)?;
             }
-            let best = self.keywords_of(list, &all, hidden, corpus.budget())?;
-            held += best.len() * ROW_BYTES;
-            corpus.check_memory(held)?;
-            found.extend(best.into_iter().map(|keyword| (group, keyword)));
+            Ok(())
+        })?;
+
+        let mut found = Vec::new();
+        for (group, ranking) in rankings.into_iter().enumerate() {
+            found.extend(ranking.finish().into_iter().map(|keyword| (group, keyword)));
         }
         Ok(found)
-    }
-
-    /// The keywords of one group. `all` includes it.
-    fn keywords_of(
-        &self,
-        group: &Table,
-        all: &Sums,
-        hidden: &Hidden,
-        budget: &dyn Budget,
-    ) -> Result<Vec<Keyword<String>>, Error> {
-        let words_here = group.totals().total;
-        let words_there = all.total - words_here;
-        let mut significant = Keywords::new([words_here, words_there], 0, self.top);
-        let mut exclusive = Vec::new();
-
-        // A group may be too short to reach a checkpoint of its own.
-        budget.checkpoint()?;
-        let pace = Pace::new(budget);
-        let mut sum_of = all.in_order();
-        let mut entries = group.entries();
-        while let Some(Entry { word, count: here, .. }) = entries.next_entry() {
-            pace.step()?;
-            if here < self.min || hidden.hides(word) {
-                continue;
-            }
-            let there = sum_of(word) - here;
-            let word = || String::from_utf8_lossy(word).into_owned();
-            if !self.exclusive {
-                significant.offer([here, there], word);
-            } else if there == 0 {
-                exclusive.push(Keyword {
-                    word: word(),
-                    comparison: Comparison { here, there, words_here, words_there },
-                });
-            }
-        }
-
-        if !self.exclusive {
-            let [more_frequent, _less_frequent] = significant.finish();
-            return Ok(more_frequent);
-        }
-        // Among equals, a longer word says more.
-        exclusive.sort_by_key(|keyword| std::cmp::Reverse((keyword.comparison.here, keyword.word.len())));
-        exclusive.truncate(self.top);
-        Ok(exclusive)
     }
 }
 
@@ -315,6 +277,24 @@ mod tests {
         assert_eq!(keywords(&[&low, &novel, &high], Some("low")), ["crash"]);
         assert_eq!(keywords(&[&low, &novel, &high], None), ["emma"]);
         assert_eq!(keywords(&[&low, &novel], Some("low")), ["app", "crash"]);
+    }
+
+    #[test]
+    fn the_number_of_groups_does_not_change_what_is_elsewhere() {
+        for groups in [3, 100] {
+            let mut texts: Vec<_> =
+                (0..groups).map(|it| format!("g{it}\t{}", "sea road hill ".repeat(10))).collect();
+            texts.extend([format!("a\t{}", "sea ".repeat(50)), "sea emma ".repeat(40)]);
+            let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
+            let question = Distinctive { by: Some("key".into()), ..Distinctive::default() };
+            let found = ask(question, Analysis::default(), &texts).unwrap().answer.keywords;
+
+            let sea = |name| found.iter().find(|it| it.name.as_deref() == name && it.word == "sea").unwrap();
+            assert_eq!((sea(Some("a")).count, sea(Some("a")).elsewhere), (50, 10 * groups));
+            if groups == 100 {
+                assert_eq!((sea(None).count, sea(None).elsewhere), (40, 10 * groups + 50));
+            }
+        }
     }
 
     #[test]

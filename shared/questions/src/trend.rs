@@ -205,10 +205,12 @@ impl Layout {
         let is_placed = |at: usize| fields.iter().flatten().all(|field| field.places(at));
         let kept: Vec<bool> =
             all.sizes.iter().enumerate().map(|(at, size)| *size > 0 && is_placed(at)).collect();
-        let is_kept = |at: &usize| kept[*at];
+        let keeps_all = !kept.contains(&false);
         let named = |groups: Vec<corpus::Group>, keeps_empty: bool| -> Vec<Named> {
             let groups = groups.into_iter().filter_map(|(name, mut texts)| {
-                texts.retain(is_kept);
+                if !keeps_all {
+                    texts.retain(|at| kept[*at]);
+                }
                 Some((name?, texts))
             });
             groups.filter(|(_, texts): &Named| keeps_empty || !texts.is_empty()).collect()

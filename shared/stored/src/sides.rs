@@ -10,6 +10,7 @@ use corpus::storage::Item;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::TextFields;
 use questions::Readings;
+use questions::report::counted;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use words::Mode;
@@ -65,7 +66,7 @@ impl Side {
         match &self.naming {
             Naming::Given(name) => name.clone(),
             Naming::Others(by_fields) if size > 1 => {
-                by_fields.clone().unwrap_or_else(|| format!("{size} other texts"))
+                by_fields.clone().unwrap_or_else(|| counted(size as u64, "other text"))
             }
             Naming::First | Naming::Others(_) => and_more(&first(), documents.len() + of_tables),
         }

@@ -13,7 +13,7 @@
 //! and concatenate to the same bytes as a table written in one pass.
 
 use super::codec::{self, DecodeError, Decoder, EncodedEntry, Kind, load_le};
-use super::merge::Merge;
+use super::merge::{Merge, Stream};
 use super::mode::{Mode, Rules, UnicodeVersion};
 use super::padded::{BLOCK_BYTES, PaddedWord, halves_in, halves_of};
 use super::reader::{Cursor, TableReader};
@@ -378,7 +378,45 @@ impl TableWriter {
     }
 }
 
+/// One of several tables that are read side by side, with its position among them.
+struct Numbered<'a>(usize, Cursor<'a>);
+
+impl Stream for Numbered<'_> {
+    fn word(&self) -> &[u8] {
+        self.1.word()
+    }
+
+    fn count(&self) -> u64 {
+        self.1.count()
+    }
+
+    fn prefix(&self) -> [u128; 2] {
+        self.1.prefix()
+    }
+}
+
 impl Table {
+    /// Calls `each` for every word in any of the tables, in byte order, until that fails. It gets the word, and the
+    /// position of each table that has it, with the count there.
+    pub fn for_each_across<E>(
+        tables: &[Table],
+        mut each: impl FnMut(&[u8], &[(usize, u64)]) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let mut entries: Vec<_> =
+            (0..).zip(tables).map(|(at, table)| Numbered(at, table.entries())).collect();
+        entries.retain_mut(|entries| entries.1.advance());
+        let mut merge = Merge::new(entries);
+
+        let mut counts = Vec::new();
+        while let Some((word, _)) = merge
+            .next(|entries| Ok(entries.1.advance()), |entries| counts.push((entries.0, entries.count())))?
+        {
+            each(word, &counts)?;
+            counts.clear();
+        }
+        Ok(())
+    }
+
     /// Calls `each` for every word in either table, in byte order, with its counts in `self` and `other` (an outer join).
     pub fn for_each_with(&self, other: &Table, mut each: impl FnMut(&[u8], [u64; 2])) {
         let (mut here, mut there) = (self.entries(), other.entries());
@@ -412,5 +450,16 @@ mod tests {
         one.for_each_with(&other, |word, counts| found.push((word[0], counts)));
         assert_eq!(found, [(b'a', [1, 0]), (b'b', [2, 1]), (b'c', [0, 1]), (b'd', [1, 1]), (b'e', [0, 1])]);
         one.for_each_with(&table(""), |_, counts| assert_eq!(counts[1], 0));
+    }
+
+    #[test]
+    fn every_word_is_listed_once_with_the_tables_that_have_it() {
+        let tables = ["a b b", "", "b c", "c"].map(|text| count_all(Mode::Words, [text.as_bytes()]).unwrap());
+        let mut found = Vec::new();
+        let Ok(()) = super::Table::for_each_across::<super::Infallible>(&tables, |word, counts| {
+            found.push((word[0], counts.to_vec()));
+            Ok(())
+        });
+        assert_eq!(found, [(b'a', vec![(0, 1)]), (b'b', vec![(0, 2), (2, 1)]), (b'c', vec![(2, 1), (3, 1)])]);
     }
 }

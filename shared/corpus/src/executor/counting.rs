@@ -31,7 +31,7 @@ pub enum Counts {
     Hashed(WordCounts),
     /// With the number of all its words.
     Unsorted(Unsorted, u64),
-    Sorted(Table),
+    Sorted(TableSum),
 }
 
 impl TextCounter {
@@ -66,10 +66,10 @@ impl TextCounter {
     pub fn finish(self) -> Result<Counts, Error> {
         match self {
             TextCounter::Words(counter) => Ok(Counts::Hashed(counter.into_words())),
-            TextCounter::Phrases(mode, _, phrases) => {
+            TextCounter::Phrases(.., phrases) => {
                 let Phrases { mut tables, joints, .. } = phrases.into_inner();
                 tables.add(joints.close()?);
-                Ok(Counts::Sorted(tables.into_table(mode)))
+                Ok(Counts::Sorted(tables))
             }
         }
     }
@@ -81,20 +81,21 @@ impl Counts {
         match self {
             Counts::Hashed(counts) => counts.totals(SINGLE_THREAD).total,
             Counts::Unsorted(_, total) => *total,
-            Counts::Sorted(table) => table.totals().total,
+            Counts::Sorted(sum) => sum.tables().iter().map(|table| table.totals().total).sum(),
         }
     }
 
-    /// For each word that `map` has too, calls `each` with its value there and its count here.
+    /// For each word that `map` has too, calls `each` with its value there and its count here. That may come in several shares.
     pub fn look_up(&self, map: &WordMap, mut each: impl FnMut(u64, u64)) {
         match self {
             Counts::Hashed(counts) => counts.unsorted().look_up(map, each),
             Counts::Unsorted(counts, _) => counts.look_up(map, each),
-            Counts::Sorted(table) => {
-                let mut entries = table.entries();
-                while let Some(entry) = entries.next_entry() {
-                    if let value @ 1.. = map.count(entry.word) {
-                        each(value, entry.count);
+            Counts::Sorted(sum) => {
+                for mut entries in sum.tables().iter().map(Table::entries) {
+                    while let Some(entry) = entries.next_entry() {
+                        if let value @ 1.. = map.count(entry.word) {
+                            each(value, entry.count);
+                        }
                     }
                 }
             }
@@ -105,7 +106,7 @@ impl Counts {
         match self {
             Counts::Hashed(counts) => Countable::Words(counts),
             Counts::Unsorted(counts, _) => Countable::Words(counts.to_counts(mode)),
-            Counts::Sorted(table) => Countable::Table(table),
+            Counts::Sorted(sum) => Countable::Tables(sum),
         }
     }
 }

@@ -1,14 +1,14 @@
 //! Looks for some words or phrases in each text, and counts all of them.
 
-use super::Units;
 use super::counting::Counts;
+use super::units::{Units, hash_of_phrase};
 use crate::tasks::{Frequencies, Pick, Terms};
 use base::RECORD_BOUNDARY;
 use rows::{ROW_END, Texts};
 use std::sync::OnceLock;
 use words::{Mode, Tokenizer, WordCounts, WordMap};
 
-/// A word that marks the end of each row among the hashes of their words. Rows that have it themselves are read word by word.
+/// A word that marks the end of each row among the hashes of their words. Rows that have it themselves are read one by one.
 const MARK: &[u8] = b"zqxjkvwq\n";
 
 /// The hashes of so many rows stay in the cache.
@@ -77,6 +77,10 @@ impl Wanted {
     #[inline]
     pub fn number(&self, word: &[u8]) -> u32 {
         self.numbers.count(word) as u32
+    }
+
+    fn hashed(&self) -> Option<&Hashed> {
+        self.hashed.get_or_init(|| Hashed::of(self)).as_ref()
     }
 
     #[inline]
@@ -151,13 +155,6 @@ impl Hashed {
     }
 }
 
-/// Combines the hashes of consecutive words. A single word keeps its hash.
-#[inline]
-fn hash_of_phrase(words: &[u64]) -> u64 {
-    const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
-    words.iter().fold(0, |hash: u64, word| hash.wrapping_mul(MULTIPLIER).rotate_left(29) ^ word)
-}
-
 /// The figures of the text that is being read.
 struct Hits {
     words: u64,
@@ -202,11 +199,20 @@ impl Finder {
 
     /// Adds the words or phrases that begin in `own`.
     pub fn add_text(&mut self, wanted: &Wanted, own: &[u8], following: &[u8]) {
-        let Finder { units, text, .. } = self;
-        units.for_each(own, following, |unit| {
-            text.words += 1;
-            text.add(wanted.terms_of(wanted.numbers.count(unit) as usize), 1);
-        });
+        let Finder { units, candidates, text, .. } = self;
+        let Some(table) = wanted.hashed() else {
+            return units.for_each(own, following, |unit| {
+                text.words += 1;
+                text.add(wanted.terms_of(wanted.numbers.count(unit) as usize), 1);
+            });
+        };
+
+        let hashes = units.hashes(own, following);
+        text.words += hashes.len() as u64;
+        table.find_candidates(&hashes, candidates);
+        for hash in candidates.iter().map(|at| hashes[*at as usize]).filter(|hash| *hash != table.mark) {
+            text.add(wanted.terms_of(table.slots[table.slot_of(hash)].1 as usize), 1);
+        }
     }
 
     /// Adds a text of `total` words that has been counted.
@@ -251,7 +257,7 @@ impl Finder {
 
     /// Returns false, and takes no row, if hashes cannot tell the words, the rows or their records apart.
     fn search_hashes(&mut self, wanted: &Wanted, texts: &Texts<'_>, picks: &[Pick], take: Take<'_>) -> bool {
-        let Some(table) = wanted.hashed.get_or_init(|| Hashed::of(wanted)) else { return false };
+        let Some(table) = wanted.hashed() else { return false };
         self.joined.fill(texts, picks, MARK);
         let mut hashes = self.units.tokenizer.hashes(&self.joined.text);
         if hashes.iter().filter(|hash| **hash == table.mark).count() != picks.len() {

@@ -1,13 +1,14 @@
 //! The counts of each text of a stream, which take the place of word tables. Standard input can be read only once, and documents take
 //! long to read.
 
+use super::answering::{decode, encode};
 use super::counting::Counts;
 use crate::storage::{Machine, Spool};
-use crate::tasks::Pick;
+use crate::tasks::{Pick, TableSum};
 use crate::{Corpus, Error, ErrorKind};
 use parking_lot::Mutex;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
-use words::{SINGLE_THREAD, Table, Unsorted};
+use words::{SINGLE_THREAD, Unsorted};
 
 /// The words of a longer text are sorted before they are kept. That takes little time beside counting them, and a third of the space.
 const UNSORTED_BYTES_MAX: u64 = 4 << 20;
@@ -37,11 +38,11 @@ impl Kept {
         let total = counts.total();
         let (encoded, unsorted_total) = match counts {
             Counts::Hashed(counts) if corpus.limits_memory() || counts.sums().bytes > UNSORTED_BYTES_MAX => {
-                (counts.into_table(SINGLE_THREAD).encode(), None)
+                (encode(&TableSum::from(counts.into_table(SINGLE_THREAD))), None)
             }
             Counts::Hashed(counts) => (counts.unsorted().0, Some(total)),
             Counts::Unsorted(counts, _) => (counts.0, Some(total)),
-            Counts::Sorted(table) => (table.encode(), None),
+            Counts::Sorted(sum) => (encode(&sum), None),
         };
 
         let mut spool = self.spool.lock();
@@ -64,7 +65,7 @@ impl Kept {
 
         match unsorted_total {
             Some(total) => Ok(Counts::Unsorted(Unsorted(encoded), total)),
-            None => Table::decode(&encoded).map(Counts::Sorted).map_err(io::Error::other),
+            None => decode(&encoded).map(Counts::Sorted).ok_or_else(|| io::ErrorKind::InvalidData.into()),
         }
     }
 

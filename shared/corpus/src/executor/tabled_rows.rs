@@ -90,24 +90,25 @@ impl<T: Task> Execution<'_, T> {
         })
     }
 
-    /// The selected rows of a group, each with whether its ids have to be read. `few_ids` can rule that out.
+    /// The selected rows of a group. With `few_ids`, only those that may have one of them.
     fn candidates(
         &self,
         rows: &TabledRows<'_>,
         table: &RunTable,
         (group, first_row): GroupInRun,
         few_ids: Option<&[RunId]>,
-    ) -> impl Iterator<Item = (Pick, bool)> + use<T> {
-        let picks: Vec<Pick> = rows.texts.picks_of_group(group, self.classes).collect();
+    ) -> Vec<Pick> {
         let all = first_row..first_row + rows.texts.list().slots_of(group).len() as u32;
+        let picks: Vec<Pick> = match few_ids {
+            Some(ids) => {
+                rows.texts.picks_at(group, table.rows_with(all.clone(), ids), self.classes).collect()
+            }
+            None => rows.texts.picks_of_group(group, self.classes).collect(),
+        };
         if few_ids.is_none() && picks.len() < all.len() {
             table.preload(picks.iter().map(|pick| first_row + pick.position));
         }
-
-        let found = few_ids.map(|ids| table.rows_with(all, ids));
         picks
-            .into_iter()
-            .map(move |pick| (pick, found.as_ref().is_none_or(|found| found[pick.position as usize])))
     }
 
     fn tally_tabled(&self, rows: &TabledRows<'_>, lookup: &Lookup<'_>) -> Result<(), Error> {
@@ -121,15 +122,27 @@ impl<T: Task> Execution<'_, T> {
             let mut reader = marks.reader(run);
             let mut tally = |finder: &mut Finder, findings: &mut T::Findings| {
                 for &(group, first_row) in groups {
-                    for (pick, is_candidate) in
-                        self.candidates(rows, &run.table, (group, first_row), reader.few_ids())
-                    {
-                        let ids = run.table.row(first_row + pick.position, lookup.rejoins);
-                        let numbers = if is_candidate { reader.numbers(ids) } else { &[] };
+                    let ids_of = |pick: Pick| run.table.row(first_row + pick.position, lookup.rejoins);
+                    let units_of =
+                        |pick| if lookup.measures { run.table.units(ids_of(pick), lookup.length) } else { 0 };
+
+                    let candidates = self.candidates(rows, &run.table, (group, first_row), reader.few_ids());
+                    for &pick in &candidates {
+                        let numbers = reader.numbers(ids_of(pick));
                         if lookup.measures || !numbers.is_empty() {
-                            let units = if lookup.measures { run.table.units(ids, lookup.length) } else { 0 };
-                            finder.add_numbers(&wanted, units, numbers);
+                            finder.add_numbers(&wanted, units_of(pick), numbers);
                             finder.end(pick, &mut |row: Frequencies<'_>| self.work.task.tally(row, findings));
+                        }
+                    }
+
+                    if lookup.measures && reader.few_ids().is_some() {
+                        let mut done = candidates.iter().peekable();
+                        for pick in rows.texts.picks_of_group(group, self.classes) {
+                            if done.next_if(|done| done.position == pick.position).is_none() {
+                                self.work
+                                    .task
+                                    .tally(Frequencies { pick, words: units_of(pick), hits: &[] }, findings);
+                            }
                         }
                     }
                 }
@@ -149,14 +162,10 @@ impl<T: Task> Execution<'_, T> {
             let sieve = sieve.as_ref();
 
             for &(group, first_row) in groups {
-                let mut picks = Vec::new();
-                for (pick, is_candidate) in
-                    self.candidates(rows, &run.table, (group, first_row), sieve.and_then(RunSieve::few_ids))
-                {
-                    let ids = || run.table.row(first_row + pick.position, false);
-                    picks.extend(
-                        (is_candidate && sieve.is_none_or(|sieve| sieve.passes(ids()))).then_some(pick),
-                    );
+                let few_ids = sieve.and_then(RunSieve::few_ids);
+                let mut picks = self.candidates(rows, &run.table, (group, first_row), few_ids);
+                if let Some(sieve) = sieve {
+                    picks.retain(|pick| sieve.passes(run.table.row(first_row + pick.position, false)));
                 }
                 if !picks.is_empty() {
                     found.lock().insert(group, picks);

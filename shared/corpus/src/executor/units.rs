@@ -42,6 +42,27 @@ impl Units {
         Units { tokenizer: Tokenizer::new(mode), has_records: mode.has_records(), window }
     }
 
+    /// The hashes of the units that [`Units::for_each`] visits.
+    pub fn hashes(&mut self, own: &[u8], following: &[u8]) -> Vec<u64> {
+        let Units { tokenizer, has_records, window } = self;
+        if window.length == 1 {
+            return tokenizer.hashes(own);
+        }
+
+        let is_boundary = |byte: &u8| *has_records && *byte == RECORD_BOUNDARY;
+        let mut phrases = Vec::new();
+        let mut records = own.split(is_boundary).peekable();
+        while let Some(record) = records.next() {
+            let mut words = tokenizer.hashes(record);
+            if records.peek().is_none() {
+                let after = tokenizer.hashes(following.split(is_boundary).next().unwrap_or_default());
+                words.extend(after.iter().take(window.length - 1));
+            }
+            phrases.extend(words.windows(window.length).map(hash_of_phrase));
+        }
+        phrases
+    }
+
     /// Visits the units that begin in `own`. The last phrases continue in `following`, but none crosses the end of a record.
     pub fn for_each(&mut self, own: &[u8], following: &[u8], mut each: impl FnMut(&[u8])) {
         let Units { tokenizer, has_records, window } = self;
@@ -64,4 +85,11 @@ impl Units {
             }
         });
     }
+}
+
+/// Combines the hashes of consecutive words. A single word keeps its hash.
+#[inline]
+pub fn hash_of_phrase(words: &[u64]) -> u64 {
+    const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
+    words.iter().fold(0, |hash: u64, word| hash.wrapping_mul(MULTIPLIER).rotate_left(29) ^ word)
 }

@@ -232,7 +232,7 @@ impl<'a, T: Task> Work<'a, T> {
         findings: &mut T::Findings,
     ) -> Result<(), Error> {
         if matches!(self.needs.words, Words::All) {
-            return self.task.count(pick.class, Countable::Table(words.table), findings);
+            return self.task.count(pick.class, Countable::Tables(words.table.into()), findings);
         }
 
         let pace = Pace::new(self.budget);
@@ -247,7 +247,7 @@ impl<'a, T: Task> Work<'a, T> {
             }
             self.task.tally(Frequencies { pick, words: 0, hits: &[(*term, hits)] }, findings);
         }
-        self.look_up(pick, words.total, &Counts::Sorted(words.table), findings);
+        self.look_up(pick, words.total, &Counts::Sorted(words.table.into()), findings);
         Ok(())
     }
 

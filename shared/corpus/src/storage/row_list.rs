@@ -1,6 +1,6 @@
 //! The rows of all tables, numbered in the order in which they are stored.
 
-use super::{copies, order};
+use super::{copies, order, repeated};
 use crate::Text;
 use crate::fields::{is_same_field, normalised};
 use base::ids::{DocumentId, Hash};
@@ -67,6 +67,7 @@ pub struct RowList {
     standings: Vec<Standing>,
     order: OnceLock<Vec<Slot>>,
     copies: OnceLock<Vec<copies::Copy>>,
+    repeated: OnceLock<Vec<bool>>,
     fingerprints: OnceLock<Vec<u64>>,
     columns: Mutex<Vec<(String, Arc<Column>)>>,
 }
@@ -416,6 +417,11 @@ impl RowList {
             .get_or_init(|| copies::find(self))
             .chunk_by(|one, next| one.original == next.original)
             .filter(|set| set.len() > 1)
+    }
+
+    /// By slot: whether another row has the same text.
+    pub(crate) fn repeated(&self) -> &[bool] {
+        self.repeated.get_or_init(|| repeated::find(self))
     }
 
     /// The names of all fields, some of them several times.

@@ -155,13 +155,11 @@ impl RunTable {
         std::hint::black_box(sum);
     }
 
-    /// For each of these rows, whether it may have one of a few ids. Many ids are compared at once, across rows.
-    pub(crate) fn rows_with(&self, rows: Range<u32>, wanted: &[RunId]) -> Vec<bool> {
+    /// The positions among these rows of those that may have one of a few ids, in order. Many ids are compared at once, across rows.
+    pub(crate) fn rows_with(&self, rows: Range<u32>, wanted: &[RunId]) -> Vec<u32> {
         const BLOCK_IDS: usize = 32;
-        let mut found = vec![false; rows.len()];
-        for (row, _) in self.rejoined.range(rows.clone()) {
-            found[(row - rows.start) as usize] = true;
-        }
+        let mut found: Vec<u32> =
+            self.rejoined.range(rows.clone()).map(|(row, _)| row - rows.start).collect();
 
         let starts = &self.starts[rows.start as usize..=rows.end as usize];
         let (blocks, rest) = self.rows(rows).as_chunks::<BLOCK_IDS>();
@@ -172,7 +170,7 @@ impl RunTable {
                     (starts[0] + (number * BLOCK_IDS) as u32..).zip(block).filter(|(_, own)| *own == id)
                 {
                     row += starts[row + 1..].iter().take_while(|start| **start <= at).count();
-                    found[row] = true;
+                    found.push(row as u32);
                 }
             };
             for (number, block) in blocks.iter().enumerate() {
@@ -182,6 +180,10 @@ impl RunTable {
             }
             mark(blocks.len(), rest);
         }
+
+        // A stable sort only has to merge the rows of each id.
+        found.sort();
+        found.dedup();
         found
     }
 

@@ -4,7 +4,9 @@
 
 use super::{Kind, Needs, Task, Words};
 use crate::executor::{PHRASE_COUNTER_BYTES, Units};
+use crate::storage::Machine;
 use crate::{Corpus, Error, Texts};
+use parking_lot::Mutex;
 use rows::ROW_END;
 use search::{Counter, Segment};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -26,6 +28,9 @@ const OPEN_BYTES_MAX: usize = 32 << 20;
 const UNMERGED_TABLES: usize = 256;
 const UNMERGED_BYTES: usize = 16 << 20;
 
+/// Starting a thread takes about as long as merging tables of this size.
+const THREAD_BYTES_MIN: usize = 64 << 10;
+
 /// Makes the word list of each class.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Lists {
@@ -42,7 +47,7 @@ pub enum Countable<'a> {
         is_hyphenated: bool,
     },
     Words(WordCounts),
-    Table(Table),
+    Tables(TableSum),
 }
 
 /// Tables that are to be added up.
@@ -72,8 +77,18 @@ impl TableSum {
         self.bytes
     }
 
+    pub fn tables(&self) -> &[Table] {
+        &self.tables
+    }
+
     pub fn into_table(mut self, mode: Mode) -> Table {
         if self.tables.len() == 1 { self.tables.remove(0) } else { Table::merge(mode, &self.tables) }
+    }
+}
+
+impl From<Table> for TableSum {
+    fn from(table: Table) -> TableSum {
+        TableSum { bytes: table.as_bytes().len(), tables: vec![table] }
     }
 }
 
@@ -213,9 +228,9 @@ impl Task for Lists {
     fn count(&self, class: u32, text: Countable<'_>, lists: &mut ClassLists) -> Result<(), Error> {
         let open = lists.open.entry(class).or_default();
         let others = lists.open_bytes - open.bytes();
-        let mut table = None;
+        let mut tables = Vec::new();
         match text {
-            Countable::Table(whole) => table = Some(whole),
+            Countable::Tables(sum) => tables = sum.tables,
             Countable::Words(counts) => open.absorb(counts),
             // A word that is hyphenated at a line end is two in a phrase.
             Countable::Row { text, is_hyphenated: true } if self.length == 1 => {
@@ -226,15 +241,13 @@ impl Task for Lists {
                 open.waiting.extend_from_slice(ROW_END);
                 open.ends.push(open.waiting.len());
                 if open.waiting.len() >= if self.length == 1 { BATCH_BYTES } else { PHRASE_BATCH_BYTES } {
-                    table = self.count_waiting(open)?;
+                    tables.extend(self.count_waiting(open)?);
                 }
             }
         }
         lists.open_bytes = others + open.bytes();
 
-        if let Some(table) = table {
-            lists.add_table(class, table);
-        }
+        tables.into_iter().for_each(|table| lists.add_table(class, table));
         if lists.open_bytes >= OPEN_BYTES_MAX { self.close(lists) } else { Ok(()) }
     }
 
@@ -266,6 +279,22 @@ impl Task for Lists {
     /// What is open does not count, since its size is bounded.
     fn bytes(&self, lists: &ClassLists) -> usize {
         lists.closed_bytes
+    }
+
+    /// Threads take the classes in turn, and merge the tables of each.
+    fn settle(&self, lists: &mut ClassLists, machine: &dyn Machine) -> Result<(), Error> {
+        let unmerged: Vec<_> = lists.closed.values_mut().filter(|sum| sum.tables.len() > 1).collect();
+        let threads = machine.threads().min(unmerged.len()).min(1 + lists.closed_bytes / THREAD_BYTES_MIN);
+        let rest = Mutex::new(unmerged);
+        let next = || rest.lock().pop();
+        let merge = || {
+            while let Some(sum) = next() {
+                machine.budget().checkpoint()?;
+                *sum = std::mem::take(sum).into_table(self.mode).into();
+            }
+            Ok(())
+        };
+        if threads > 1 { machine.on_threads(threads, &merge) } else { merge() }
     }
 
     fn finish(&self, mut lists: ClassLists, _: &Texts) -> Vec<Table> {

@@ -10,9 +10,6 @@ const ANSWER_SHARE_MIN: f64 = 0.01;
 /// … and is not confined to a period or group that has only this share of them.
 const BURST_SHARE_MAX: f64 = 1.0 / 3.0;
 
-/// With this many slots for each text, few different texts share one.
-const SLOTS_PER_TEXT: usize = 16;
-
 const SEED: u64 = 1;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,8 +28,14 @@ pub fn leave_out(all: &Texts, steps: &[&[usize]], is_ordered: bool) -> Vec<u32> 
         before.push(before[step] + texts.len());
     }
 
-    let mut suspects = suspects(all, &step_of);
+    let mut suspects = Vec::new();
+    all.for_each_repeated(|text, content| {
+        if step_of[text] != NONE {
+            suspects.push(Placed { content, step: step_of[text] as usize, text });
+        }
+    });
     suspects.sort_unstable();
+
     let mut sets: Vec<&[Placed]> = suspects.chunk_by(|one, next| one.content == next.content).collect();
     sets.retain(|equal| are_copies(equal, &before, is_ordered));
     // Files and stored texts can have different digests, which must not change the answer.
@@ -46,30 +49,6 @@ pub fn leave_out(all: &Texts, steps: &[&[usize]], is_ordered: bool) -> Vec<u32> 
         equal.iter().filter(|copy| **copy != kept).for_each(|copy| step_of[copy.text] = NONE);
     }
     step_of
-}
-
-/// The texts whose digests share a slot with another. Sorting all texts would take longer than searching them.
-fn suspects(all: &Texts, step_of: &[u32]) -> Vec<Placed> {
-    let words = (all.len() * SLOTS_PER_TEXT / 64).next_power_of_two();
-    let slot_of =
-        |content: Content| ((content.digest >> 6) as usize & (words - 1), 1 << (content.digest & 63));
-
-    let mut taken = vec![0_u64; words];
-    let mut shared = vec![0_u64; words];
-    all.for_each_content(|_, content| {
-        let (word, bit) = slot_of(content);
-        shared[word] |= taken[word] & bit;
-        taken[word] |= bit;
-    });
-
-    let mut suspects = Vec::new();
-    all.for_each_content(|text, content| {
-        let (word, bit) = slot_of(content);
-        if shared[word] & bit != 0 && step_of[text] != NONE {
-            suspects.push(Placed { content, step: step_of[text] as usize, text });
-        }
-    });
-    suspects
 }
 
 /// `equal` is sorted by step. `before` has the number of texts before each step, and before the end.

@@ -3,9 +3,8 @@
 use crate::{Corpus, Error, Hidden, Options};
 use corpus::Pace;
 use corpus::tasks::Lists;
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
-use words::{Entry, Table};
+use std::collections::BTreeSet;
+use words::{Table, Top};
 
 /// For each of the four [`Hints`].
 pub const OF_EACH_KIND: usize = 30;
@@ -33,52 +32,43 @@ pub fn find(corpus: &Corpus<'_>, steps: &[Vec<usize>], options: &Options) -> Res
     let periods =
         options.syntax(corpus).regrouped(corpus.run_by(&Lists::new(corpus, classes.len), &classes)?);
 
-    let all = Table::merge(corpus.mode(), &periods);
-    let words = testable(&all, &options.hidden);
-    corpus.check_memory(words.len() * periods.len() * size_of::<f64>())?;
+    let mut ranked = testable(corpus, &periods, &options.hidden)?;
+    let tested = ranked.len();
 
-    let pace = Pace::new(corpus.budget());
-    let mut counts: BTreeMap<&[u8], Vec<f64>> =
-        words.iter().map(|word| (word.as_bytes(), vec![0.0; periods.len()])).collect();
-    for (period, table) in periods.iter().enumerate() {
-        let mut entries = table.entries();
-        while let Some(Entry { word, count, .. }) = entries.next_entry() {
-            pace.step()?;
-            if let Some(counts) = counts.get_mut(word) {
-                counts[period] = count as f64;
-            }
-        }
-    }
-
-    let sizes: Vec<f64> = periods.iter().map(|table| table.totals().total as f64).collect();
-    let mut ranked: Vec<(&String, Hints)> =
-        words.iter().map(|word| (word, hints(&counts[word.as_bytes()], &sizes))).collect();
     let mut chosen = BTreeSet::new();
     for kind in 0..Hints::default().len() {
         ranked.sort_by(|(_, one), (_, other)| other[kind].total_cmp(&one[kind]));
-        chosen.extend(ranked.iter().take(OF_EACH_KIND).map(|(word, _)| (*word).clone()));
+        chosen.extend(ranked.iter().take(OF_EACH_KIND).map(|(word, _)| word.clone()));
     }
-    Ok(Candidates { words: chosen.into_iter().collect(), tested: words.len() })
+    Ok(Candidates { words: chosen.into_iter().collect(), tested })
 }
 
-/// A year peaks in that year, so numbers say nothing. Other signs would be operators in a search.
-fn testable(all: &Table, hidden: &Hidden) -> Vec<String> {
+/// The most frequent first. A year peaks in that year, so numbers say nothing. Other signs would be operators in a search.
+fn testable(corpus: &Corpus<'_>, periods: &[Table], hidden: &Hidden) -> Result<Vec<(String, Hints)>, Error> {
     let is_plain = |word: &&str| {
         word.contains(char::is_alphabetic)
             && word.chars().all(|sign| !sign.is_ascii_punctuation() || "'.#@_".contains(sign))
     };
+    let sizes: Vec<f64> = periods.iter().map(|table| table.totals().total as f64).collect();
 
-    let mut words = Vec::new();
-    let mut entries = all.entries();
-    while let Some(Entry { word, count, .. }) = entries.next_entry() {
-        if count >= COUNT_MIN && !hidden.hides(word) {
-            words.extend(
-                str::from_utf8(word).ok().filter(is_plain).map(|word| (Reverse(count), word.to_owned())),
-            );
+    let pace = Pace::new(corpus.budget());
+    let mut words = Top::new(WORDS_MAX);
+    let mut counts = vec![0.0; periods.len()];
+    Table::for_each_across(periods, |word, in_periods| {
+        let sum = in_periods.iter().map(|(_, count)| count).sum();
+        if sum >= COUNT_MIN
+            && !hidden.hides(word)
+            && let Some(word) = str::from_utf8(word).ok().filter(is_plain)
+        {
+            words.offer(sum, || {
+                counts.fill(0.0);
+                in_periods.iter().for_each(|(period, count)| counts[*period] = *count as f64);
+                (word.to_owned(), hints(&counts, &sizes))
+            });
         }
-    }
-    words.sort();
-    words.into_iter().take(WORDS_MAX).map(|(_, word)| word).collect()
+        pace.step()
+    })?;
+    Ok(words.finish())
 }
 
 /// `sizes` has the number of words in each period.

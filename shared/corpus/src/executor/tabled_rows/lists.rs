@@ -54,7 +54,7 @@ impl<T: Task> Execution<'_, T> {
             while let Some(share) = next() {
                 for rows in share.chunk_by(|one, next| one.class == next.class) {
                     machine.budget().checkpoint()?;
-                    let table = Countable::Table(table_of(tabled.tables, rows, length));
+                    let table = Countable::Tables(table_of(tabled.tables, rows, length).into());
                     self.shares.with(|findings| self.work.task.count(rows[0].class, table, findings))?;
                 }
             }
