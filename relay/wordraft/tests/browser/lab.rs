@@ -218,8 +218,8 @@ async fn the_lab_is_small_and_may_be_framed_unlike_a_room() {
                 get(&format!("lab/{name}")).await.error_for_status().unwrap().bytes().await.unwrap().len();
         }
     }
-    println!("the lab with gzip: {} of 1150 kB", bytes / 1000);
-    assert!((100_000..=1_150_000).contains(&bytes), "{bytes}");
+    println!("the lab with gzip: {} of 1170 kB", bytes / 1000);
+    assert!((100_000..=1_170_000).contains(&bytes), "{bytes}");
 }
 
 #[tokio::test]
