@@ -55,14 +55,6 @@ impl Text {
         text
     }
 
-    /// Appends spaces up to this exact size.
-    pub fn padded_to(mut self, bytes: u64) -> Text {
-        let mut file = std::fs::File::options().append(true).open(self.path()).expect("the file is ours");
-        file.write_all(&vec![b' '; (bytes - self.bytes) as usize]).expect("the disk has room");
-        self.bytes = bytes;
-        self
-    }
-
     pub fn path(&self) -> &Path {
         self.file.path()
     }

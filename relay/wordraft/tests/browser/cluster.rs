@@ -6,6 +6,8 @@ use std::time::Instant;
 use testkit::browser::{Scheme, Screen};
 use testkit::cluster::{TIMEOUT, members};
 use testkit::{Browser, Cluster, Gate, Hold, Tab, TestNode, TestRelay, Text, until};
+use words::Mode;
+use words::sample::{Sample, SampleOptions};
 
 const THREE_VOTERS: &str = "document.querySelector('#cluster-sentence')?.dataset.voters == 3";
 
@@ -67,11 +69,11 @@ impl Member {
         self.tab.until(&says_so, TIMEOUT).await;
     }
 
-    async fn assert_shows_slow_count(&self, job: &str, text: &Text) {
+    async fn assert_shows_slow_count(&self, job: &str, total: u64) {
         self.tab.load_cluster_view().await;
         let title = format!("document.querySelector('#parts[data-job=\"{job}\"][data-state=done] h3')");
         self.tab
-            .until(&format!("{title}?.textContent.includes(' {} words')", thousands(text.total)), TIMEOUT)
+            .until(&format!("{title}?.textContent.includes(' {} words')", thousands(total)), TIMEOUT)
             .await;
     }
 
@@ -391,16 +393,16 @@ async fn a_job_outlives_the_relay() {
     cluster.see_member("Outpost").await;
     let browser = Browser::start().await;
     let tabs = members_in(&browser, &relay.link(), 2).await;
-    let (job, text) = running_count(&cluster, &tabs[0], 3).await;
+    let job = running_count(&cluster, &tabs[0]).await;
     relay.kill();
     tabs[0].tab.until("document.querySelector('#connection.waiting')", TIMEOUT).await;
     tabs[0].tab.screenshot("relay-gone").await;
     relay.restart().await;
-    cluster.assert_exact(&job, &text).await;
+    let total = assert_sample_is_exact(&cluster, &job).await;
     for tab in &tabs {
         tab.tab.until("document.querySelector('#connection.good')", TIMEOUT).await;
         cluster.see_member(&tab.name).await;
-        tab.assert_shows_slow_count(&job, &text).await;
+        tab.assert_shows_slow_count(&job, total).await;
     }
     cluster.see_member("Outpost").await;
 }
@@ -423,7 +425,7 @@ async fn joining_and_leaving_tabs_do_not_disturb_the_others() {
     for round in 1..=rounds() {
         let leader = cluster.see_member("Outpost").await;
         cluster.make_leader(&leader).await;
-        let (job, text) = running_count(&cluster, &tabs[0], 100 * round).await;
+        let job = running_count(&cluster, &tabs[0]).await;
 
         server.kill();
         let closed = tabs.pop().expect("three tabs");
@@ -431,11 +433,11 @@ async fn joining_and_leaving_tabs_do_not_disturb_the_others() {
         tabs[1].tab.reload().await;
         let mut joined = TestNode::start(&relay.link(), &format!("Helper {round}"));
         let after = cluster.job(&job).await.map(|job| job["state"].clone());
-        let result = cluster.assert_exact(&job, &text).await;
+        let total = assert_sample_is_exact(&cluster, &job).await;
         for tab in &tabs {
-            tab.assert_shows_slow_count(&job, &text).await;
+            tab.assert_shows_slow_count(&job, total).await;
         }
-        println!("round {round}: exact after {} s, disturbed while {after:?}", result["seconds"]);
+        println!("round {round}: exact, disturbed while {after:?}");
 
         joined.stop().await;
         server.restart();
@@ -444,24 +446,51 @@ async fn joining_and_leaving_tabs_do_not_disturb_the_others() {
     assert_no_errors(&browser).await;
 }
 
-/// Starts a slow count, since servers cannot be held at a gate. The page takes the stored text with its own sample's name and size.
-async fn running_count(cluster: &Cluster, member: &Member, seed: u64) -> (String, Text) {
+/// Starts a slow count, since servers cannot be held at a gate. The page stores its sample anew, so that no result is cached.
+async fn running_count(cluster: &Cluster, member: &Member) -> String {
     let room = cluster.room();
-    let earlier = room.get("documents").await.expect("an answer").ok().json();
-    for document in earlier["documents"].as_array().expect("a list") {
-        let id = document["id"].as_str().expect("an id is a text");
-        room.delete(&format!("documents/{id}")).await.expect("an answer").ok();
+    let jobs = room.get("jobs").await.expect("an answer").ok().json();
+    let earlier = jobs["jobs"].as_array().expect("a list").iter().flat_map(|job| job["documents"].as_array());
+    for id in earlier.flatten().filter_map(|id| id.as_str()) {
+        room.delete(&format!("documents/{id}")).await.expect("an answer");
     }
 
-    let text = Text::generate(16_000_000, seed).padded_to(16 << 20);
-    let content = std::fs::read(text.path()).expect("the file is the test's");
-    let added = room.post("documents?name=Generated%20words", content).await.expect("an answer").ok().json();
-
-    // A page that does not show the text yet would generate another.
-    let button = format!("document.querySelector('#slow-count[data-document={}]:enabled')", added["id"]);
-    member.tab.until(&button, TIMEOUT).await;
-    member.tab.run("document.querySelector('#slow-count').click()").await;
+    let button = "document.querySelector('#slow-count:not([data-document]):enabled')";
+    member.tab.until(button, TIMEOUT).await;
+    member.tab.run(&format!("{button}.click()")).await;
     member.tab.until("document.querySelector('#parts[data-state=running]')", TIMEOUT).await;
     let job = member.tab.run("return document.querySelector('#parts').dataset.job").await;
-    (job.as_str().expect("an id is a text").to_owned(), text)
+    job.as_str().expect("an id is a text").to_owned()
+}
+
+/// Waits for a slow count, and compares it with a count of the sample by one thread. Returns the number of words.
+async fn assert_sample_is_exact(cluster: &Cluster, job: &str) -> u64 {
+    let bytes = node::state_machine::Document::SAMPLE_BYTES;
+    let mut text = Vec::new();
+    Sample::new(SampleOptions { bytes, ..SampleOptions::default() }).fill(&mut text, bytes as usize);
+    let expected = words::count_all(Mode::default(), [text]).expect("the sample can be counted");
+
+    let result = cluster.result(job).await;
+    let totals = expected.totals();
+    for (key, expected) in
+        [("total", totals.total), ("unique", totals.unique), ("bytes", bytes), ("lines", totals.lines)]
+    {
+        assert_eq!(result[key], expected, "{key}: {result}");
+    }
+    let counted = result["workers"].as_array().expect("a list").iter().map(|worker| worker["bytes"].as_u64());
+    assert_eq!(counted.sum::<Option<u64>>(), Some(bytes), "each byte is counted once");
+
+    let path = format!("jobs/{job}/words?format=csv&raw=true");
+    let csv = until("the complete table", TIMEOUT, async || {
+        let answer = cluster.room().get(&path).await.map_err(|error| error.to_string())?;
+        if answer.status == 200 { Ok(answer.text()) } else { Err(answer.text()) }
+    });
+    let csv = csv.await;
+    let rows = csv.lines().skip(1).filter_map(|row| row.rsplit_once(','));
+    let mut found: Vec<_> = rows
+        .map(|(word, count)| (word.trim_matches('"').as_bytes().to_vec(), count.parse().unwrap()))
+        .collect();
+    found.sort();
+    assert!(expected.iter().eq(found), "the table differs from the reference");
+    totals.total
 }
