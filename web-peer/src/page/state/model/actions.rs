@@ -60,6 +60,11 @@ pub enum Action {
     /// No text has been added or deleted for a moment.
     Settled,
     Open(Option<Question>),
+    /// Replaces the question that was `shown`, unless the user has asked another since.
+    Refine {
+        shown: Option<Question>,
+        question: Question,
+    },
     Select(Option<JobId>),
     Pasting(bool),
     Arrived(Vec<DocumentId>),
@@ -130,6 +135,8 @@ impl Reducible for Model {
                 model.repeats += u32::from(question == model.asked || question.is_none());
                 model.asked = question;
             }
+            Action::Refine { shown, question } if shown == model.asked => model.asked = Some(question),
+            Action::Refine { .. } => {}
             Action::Select(job) => model.selected = job,
             Action::Pasting(is_open) => model.is_pasting = is_open,
             Action::Arrived(texts) => model.arrived = texts,

@@ -128,7 +128,7 @@ pub fn Ask(props: &ModelProps) -> Html {
     let mode = use_mode();
     let analysis = use_analysis();
     let on_ask = use_callback((), move |asked, ()| controller.open(Some(asked)));
-    let filter = search::use_chosen(model, on_ask.clone());
+    let filter = search::use_chosen(model);
     let hidden = use_hidden();
     let mentioning = use_mentioning();
     let job = model.shown_job().filter(|_| model.asked.is_none());

@@ -8,8 +8,9 @@ use super::reader::{Start, use_first_hit};
 use super::saved::use_saved;
 use super::tabs::{Tab, concordance_of, is_list, marking};
 use crate::page::state::analysis::use_analysis;
+use crate::page::state::controller::use_controller;
 use crate::page::state::mentioning::{Mentioning, use_mentioning};
-use crate::page::state::model::Model;
+use crate::page::state::model::{Action, Model};
 use crate::page::state::preloading::use_preloading;
 use crate::page::state::question::{ALL_TEXTS, Question, filter_of_address};
 use crate::page::state::selection::still_there;
@@ -34,7 +35,8 @@ pub struct Props {
 
 /// The selected texts, as a parameter. They follow the question, and the question follows them.
 #[hook]
-pub fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<String> {
+pub fn use_chosen(model: &Model) -> UseStateHandle<String> {
+    let controller = use_controller();
     let texts_asked = model.asked.as_ref().and_then(|asked| asked.texts().map(str::to_owned));
     let chosen = use_state_eq(|| texts_asked.clone().unwrap_or_else(filter_of_address));
     // Until they have followed a new question, it must not follow them: a slow render can outlast the pause.
@@ -61,9 +63,11 @@ pub fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<S
     });
 
     let shown = model.asked.clone().unwrap_or(Question::word_list(""));
-    use_effect_with(shown.among(&chosen).filter(|_| has_followed), move |changed| {
-        let pause =
-            changed.clone().map(|changed| Timeout::new(CHOOSING_PAUSE_MS, move || on_ask.emit(changed)));
+    let changed = shown.among(&chosen).filter(|_| has_followed).map(|changed| (model.asked.clone(), changed));
+    use_effect_with(changed, move |changed| {
+        // The pause can end between a click on another question and the render that would cancel it.
+        let refine = |(shown, question)| move || controller.dispatch(Action::Refine { shown, question });
+        let pause = changed.clone().map(|changed| Timeout::new(CHOOSING_PAUSE_MS, refine(changed)));
         move || drop(pause)
     });
     chosen
