@@ -52,11 +52,12 @@ pub struct SortKey {
 }
 
 impl SortKey {
-    pub(crate) fn of(hit: &Hit<'_>, text: usize, sort: Sort, last: Option<&SortKey>) -> SortKey {
+    /// The key may be incomplete if it is not between the `bounds` of a page.
+    pub(crate) fn of(hit: &Hit<'_>, text: usize, sort: Sort, bounds: [Option<&SortKey>; 2]) -> SortKey {
         let words = match sort {
             Sort::Text => Vec::new(),
-            Sort::Left => sorted_by(hit.left(), last),
-            Sort::Right => sorted_by(hit.right(), last),
+            Sort::Left => sorted_by(hit.left(), bounds),
+            Sort::Right => sorted_by(hit.right(), bounds),
         };
         SortKey { words, text, at: hit.position() }
     }
@@ -119,7 +120,7 @@ impl Concordance {
             let is_full = self.len() >= request.limit;
             let last = self.lines.last_key_value().filter(|_| is_full).map(|(last, _)| last);
             let (text, at) = locate(hit.position());
-            let key = SortKey { at, ..SortKey::of(&hit, text, request.sort, last) };
+            let key = SortKey { at, ..SortKey::of(&hit, text, request.sort, [request.after.as_ref(), last]) };
             let fits = !is_full || last.is_some_and(|last| key <= *last);
             if fits && request.after.as_ref().is_none_or(|after| *after < key) {
                 self.lines.insert(key, ConcordanceLine::of(&hit));
@@ -181,12 +182,15 @@ impl Concordance {
     }
 }
 
-/// Stops early if the line comes after the `last` one of a full page, as most do.
-fn sorted_by<'a>(words: impl Iterator<Item = &'a [u8]>, last: Option<&SortKey>) -> Vec<u8> {
+/// Stops early if the line is on an earlier page, or comes after the `last` one of a full page, as most do.
+fn sorted_by<'a>(words: impl Iterator<Item = &'a [u8]>, [after, last]: [Option<&SortKey>; 2]) -> Vec<u8> {
     let mut sorted_by = Vec::new();
     for word in words {
         push_word_key(word, &mut sorted_by);
-        if sorted_by.len() >= SORTED_BYTES_MAX || last.is_some_and(|last| sorted_by > last.words) {
+        let is_earlier =
+            after.is_some_and(|after| sorted_by < after.words && !after.words.starts_with(&sorted_by));
+        let is_later = last.is_some_and(|last| sorted_by > last.words);
+        if is_earlier || is_later || sorted_by.len() >= SORTED_BYTES_MAX {
             break;
         }
     }

@@ -49,7 +49,7 @@ impl Sampling {
                 || text.lines.last_key_value().is_some_and(|(last, _)| rank < *last)
             {
                 text.lines
-                    .insert(rank, (SortKey::of(&hit, 0, request.sort, None), ConcordanceLine::of(&hit)));
+                    .insert(rank, (SortKey::of(&hit, 0, request.sort, [None; 2]), ConcordanceLine::of(&hit)));
             }
             if text.lines.len() > self.size {
                 text.lines.pop_last();
