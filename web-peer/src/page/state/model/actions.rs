@@ -74,6 +74,14 @@ pub enum Action {
     Kept(DocumentId),
 }
 
+impl Model {
+    fn refine(&mut self, shown: Option<&Question>, question: Question) {
+        if self.asked.as_ref() == shown {
+            self.asked = Some(question);
+        }
+    }
+}
+
 impl Reducible for Model {
     type Action = Action;
 
@@ -135,8 +143,7 @@ impl Reducible for Model {
                 model.repeats += u32::from(question == model.asked || question.is_none());
                 model.asked = question;
             }
-            Action::Refine { shown, question } if shown == model.asked => model.asked = Some(question),
-            Action::Refine { .. } => {}
+            Action::Refine { shown, question } => model.refine(shown.as_ref(), question),
             Action::Select(job) => model.selected = job,
             Action::Pasting(is_open) => model.is_pasting = is_open,
             Action::Arrived(texts) => model.arrived = texts,
