@@ -43,7 +43,7 @@ use work::{Counting, Work};
 
 const FIRST_WAVE_GROUPS: usize = 8;
 
-/// Each thread needs the figures of all words that are looked up, which can be a whole word list. One thread looks up more than these.
+/// Each thread needs the figures of all words that are looked up, which can be a whole word list. Above this many, one thread does all.
 const SHARED_TERMS_MAX: usize = 100_000;
 
 impl Corpus<'_> {

@@ -330,7 +330,7 @@ impl Texts {
         picks((0..).zip(self.numbering.indexes_of_group(group)), classes)
     }
 
-    /// Those of them that are at these positions.
+    /// The selected rows at these positions of a group that are in a class.
     pub(crate) fn picks_at(
         &self,
         group: usize,

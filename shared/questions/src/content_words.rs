@@ -4,6 +4,7 @@
 
 use crate::report::{Block, row};
 use crate::{Answer, Corpus, Error, Options, Question};
+use base::ids::Hash;
 use corpus::Scan;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -16,7 +17,7 @@ use words::{Mode, WordOptions, for_each_token};
 const SAMPLE_BYTES: u64 = 3 << 20;
 /// A sample has this much of each segment at least, so that short texts are read whole.
 const SAMPLED_BYTES_MIN: usize = 4 << 10;
-/// Of more texts, only a share of the short ones is read.
+/// In a corpus with more texts than this, the short ones are sampled too.
 const WHOLE_TEXTS_MAX: usize = 2_000;
 
 /// The different stop words that tell the language of a sentence.
@@ -96,11 +97,10 @@ impl Answer for ContentWordList {
     }
 }
 
-/// Chooses one text in `stride`, whatever the order in which they are read.
+/// Chooses one text in `stride` by its hash, so that the order of reading does not matter.
 fn is_drawn(text: &[u8], stride: usize) -> bool {
-    let hash =
-        text.iter().take(64).fold(0_u32, |hash, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x9e37_79b9));
-    ((hash >> 8) as usize).is_multiple_of(stride)
+    let [a, b, c, d, ..] = *Hash::of(text).as_bytes();
+    (u32::from_le_bytes([a, b, c, d]) as usize).is_multiple_of(stride)
 }
 
 /// The stop lists, with a number for each word. A language is the position of its list.

@@ -111,7 +111,7 @@ fn decode<T: DeserializeOwned>(value: &JsValue) -> Result<T, DecodeError> {
 
 /// Frees a large array that has been read. Chromium would collect about 64 MB of them in each worker first, even of detached ones.
 ///
-/// The array moves into a message that nobody receives. That takes a millisecond for each megabyte, so only imports do it.
+/// The array moves into a message to a closed port. That takes a millisecond for each megabyte, so only imports do it.
 pub fn release(array: &Uint8Array) {
     if array.length() >= RELEASED_BYTES_MIN
         && let Ok(channel) = MessageChannel::new()

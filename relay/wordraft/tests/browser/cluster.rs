@@ -446,7 +446,7 @@ async fn joining_and_leaving_tabs_do_not_disturb_the_others() {
     assert_no_errors(&browser).await;
 }
 
-/// Starts a slow count, since servers cannot be held at a gate. The page stores its sample anew, so that no result is cached.
+/// Starts a slow count, since servers cannot be held at a gate. The page stores its sample again, so that no result is cached.
 async fn running_count(cluster: &Cluster, member: &Member) -> String {
     let room = cluster.room();
     let jobs = room.get("jobs").await.expect("an answer").ok().json();

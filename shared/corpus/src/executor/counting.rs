@@ -85,7 +85,7 @@ impl Counts {
         }
     }
 
-    /// For each word that `map` has too, calls `each` with its value there and its count here. That may come in several shares.
+    /// For each word that `map` has too, calls `each` with its value there and its count here. A count may arrive in several shares.
     pub fn look_up(&self, map: &WordMap, mut each: impl FnMut(u64, u64)) {
         match self {
             Counts::Hashed(counts) => counts.unsorted().look_up(map, each),

@@ -99,13 +99,12 @@ impl<T: Task> Execution<'_, T> {
         few_ids: Option<&[RunId]>,
     ) -> Vec<Pick> {
         let all = first_row..first_row + rows.texts.list().slots_of(group).len() as u32;
-        let picks: Vec<Pick> = match few_ids {
-            Some(ids) => {
-                rows.texts.picks_at(group, table.rows_with(all.clone(), ids), self.classes).collect()
-            }
-            None => rows.texts.picks_of_group(group, self.classes).collect(),
-        };
-        if few_ids.is_none() && picks.len() < all.len() {
+        if let Some(ids) = few_ids {
+            return rows.texts.picks_at(group, table.rows_with(all, ids), self.classes).collect();
+        }
+
+        let picks: Vec<Pick> = rows.texts.picks_of_group(group, self.classes).collect();
+        if picks.len() < all.len() {
             table.preload(picks.iter().map(|pick| first_row + pick.position));
         }
         picks
