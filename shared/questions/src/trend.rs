@@ -144,7 +144,7 @@ impl Question for Trend {
     }
 }
 
-/// Whether these are many texts such as reviews or posts, of which the share that [mention](crate::mentions) a word says most.
+/// Whether these are many texts such as reviews or posts, of which the share that [mention](mod@crate::mentions) a word says most.
 pub fn are_short(texts: usize, words: u64) -> bool {
     texts >= 100 && words < 300 * texts as u64
 }

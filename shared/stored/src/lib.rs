@@ -1,5 +1,5 @@
 //! What answering a question about a cluster's texts takes, wherever it runs. A server, a tab and the simulator all
-//! [select](Catalogue::select) texts and call [`answer`]. Each supplies a [`Source`] of blocks, and waits for the counts that it is asked for.
+//! [select](Catalogue::select) texts and call [`answer()`]. Each supplies a [`Source`] of blocks, and waits for the counts that it is asked for.
 
 mod answer;
 mod archive;

@@ -177,7 +177,7 @@ fn parameters<Q: Question + IntoParams>() -> Vec<Parameter> {
     all
 }
 
-/// The schema of a question's answer with what [`Answered`] adds, and those that it refers to.
+/// The schema of a question's answer with what [`questions::Answered`] adds, and those that it refers to.
 fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
     let mut schema = Q::Answer::schema();
     if let RefOr::T(Schema::Object(answer)) = &mut schema {
