@@ -6,7 +6,7 @@ use base::limits;
 use search::Pool;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use words::{Entry, Mode, Table, Totals, WordCounts};
+use words::{Entry, Mode, Summary, Table, Totals, WordCounts};
 
 /// What a row costs in an answer.
 pub const ROW_BYTES: usize = 512;
@@ -30,6 +30,11 @@ pub trait Count: Sync {
     /// The whole list, if it is in memory.
     fn table(&self) -> Option<&Table> {
         None
+    }
+
+    /// Its main figures, with whole words, if they are known without reading all of it.
+    fn summary(&self) -> Result<Option<Summary>, Error> {
+        Ok(None)
     }
 
     /// Visits the entries in order. Those before `word`, or before `offset` in the table, may be skipped.

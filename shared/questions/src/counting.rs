@@ -7,7 +7,7 @@ use search::Segment;
 use serde::{Deserialize, Serialize};
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use words::{CountReport, OverviewBuilder, ReportWord};
+use words::{CountReport, Overview, OverviewBuilder, ReportWord};
 
 /// Counts words or phrases.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -49,21 +49,14 @@ impl Ask<Counting> {
     /// Counts the texts of a corpus, whose unit must be the count's.
     pub fn count(&self, corpus: &Corpus<'_>) -> Result<CountPage, Error> {
         let list = corpus.word_list()?;
-        let paced = Paced::new(&*list, corpus.budget());
-        let mut overview = OverviewBuilder::new(0);
-        paced.for_each_from(b"", 0, &mut |entry| {
-            overview.add(entry.word, entry.count);
-            ControlFlow::Continue(())
-        })?;
+        let summary = list.summary()?;
         let texts = corpus.texts()?;
-        let overview = match list.job() {
-            Some(_) => overview.finish(0, list.totals().bytes, list.totals().lines),
-            None => overview.finish(0, texts.bytes(), lines_of(corpus)?),
-        };
-
         let ids = texts.ids(&(0..texts.len()).collect::<Vec<_>>());
-        let length = Some(corpus.length()).filter(|length| *length > 1);
-        let report = CountReport::of(list.mode(), ids, &overview).of_ngrams(length);
+        let report = match &summary {
+            Some(summary) => CountReport::new(list.mode(), ids, summary, Some(&[])),
+            None => CountReport::of(list.mode(), ids, &overview(corpus, &*list)?),
+        };
+        let report = report.of_ngrams(Some(corpus.length()).filter(|length| *length > 1));
         if self.limit == Some(0) {
             return Ok(CountPage { report, cursor: None });
         }
@@ -82,11 +75,28 @@ impl Ask<Counting> {
         // A row of a count has only a word and a number.
         corpus.budget().reserve(limit.saturating_mul(ROW_BYTES / 4))?;
 
-        let (top, last) = selection.uncollated(&Paced::new(rows, corpus.budget()), limit)?;
+        let known = summary.filter(|_| groups.is_none()).and_then(|it| selection.in_summary(&it, limit));
+        let (top, last) = match known {
+            Some(page) => page,
+            None => selection.uncollated(&Paced::new(rows, corpus.budget()), limit)?,
+        };
         let top = top.iter().map(|(word, rank)| ReportWord::new(word, rank.count)).collect();
         let cursor = last.zip(corpus.key()).map(|(last, key)| format!("{key}-{last}"));
         Ok(CountPage { report: CountReport { top, ..report }, cursor })
     }
+}
+
+fn overview(corpus: &Corpus<'_>, list: &dyn Count) -> Result<Overview, Error> {
+    let mut overview = OverviewBuilder::new(0);
+    Paced::new(list, corpus.budget()).for_each_from(b"", 0, &mut |entry| {
+        overview.add(entry.word, entry.count);
+        ControlFlow::Continue(())
+    })?;
+
+    Ok(match list.job() {
+        Some(_) => overview.finish(0, list.totals().bytes, list.totals().lines),
+        None => overview.finish(0, corpus.texts()?.bytes(), lines_of(corpus)?),
+    })
 }
 
 /// A word list that a question has made knows nothing of lines.

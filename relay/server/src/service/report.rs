@@ -11,9 +11,7 @@ use node::state_machine::{Document, Job, JobResult, WorkerShare};
 use rows::Texts;
 use stored::Selected;
 use stored::tables::Tables;
-use words::{
-    CharacterCounts, Chunker, CountReport, CountedWord, ReportDocument, ReportWord, Summary, SummaryWord,
-};
+use words::{CharacterCounts, Chunker, CountReport, ReportDocument};
 
 /// A text, a row or a table of a count.
 #[derive(Default)]
@@ -45,13 +43,14 @@ pub async fn report(
     top: u32,
 ) -> ServiceResult<CountReport> {
     let ids = job.documents.iter().map(ToString::to_string).collect();
-    let Words { top, max, min } =
-        words(&StoredTable::new(node, result), &result.summary, top as usize).await?;
-    let report = CountReport {
-        max: max.as_ref().map(ReportWord::from),
-        min: min.as_ref().map(ReportWord::from),
-        ..CountReport::new(job.options.mode, ids, &result.summary, Some(&top)).of_ngrams(job.kind.sequence())
-    };
+    let table = StoredTable::new(node, result);
+    let mut summary = table.summary().await?;
+    let has_top = summary.top.len() as u64 >= summary.totals.unique.min(top.into());
+    let longer = if has_top { None } else { Some(table.top(top as usize).await?) };
+    summary.top.truncate(top as usize);
+
+    let report = CountReport::new(job.options.mode, ids, &summary, longer.as_deref());
+    let report = report.of_ngrams(job.kind.sequence());
     Ok(with_details(report, Some((job, result)), &documents(node, job).await?))
 }
 
@@ -176,25 +175,4 @@ async fn measure(
         }
     }
     Ok(())
-}
-
-/// The words that a report names.
-struct Words {
-    top: Vec<CountedWord>,
-    max: Option<CountedWord>,
-    min: Option<CountedWord>,
-}
-
-async fn words(table: &StoredTable<'_>, summary: &Summary, top: usize) -> ServiceResult<Words> {
-    let mut shown: Vec<&SummaryWord> = summary.max.iter().chain(&summary.min).collect();
-    let has_top = summary.top.len() >= top || summary.top.len() as u64 >= summary.totals.unique;
-    if has_top {
-        shown.extend(summary.top.iter().take(top));
-    }
-
-    let mut whole = table.whole_words(&shown).await?.into_iter();
-    let max = summary.max.as_ref().and_then(|_| whole.next());
-    let min = summary.min.as_ref().and_then(|_| whole.next());
-    let top = if has_top { whole.collect() } else { table.top(top).await? };
-    Ok(Words { top, max, min })
 }

@@ -3,7 +3,7 @@
 //! Questions are synchronous and CPU-bound, so each runs on a blocking thread, which waits for the node when it needs a block.
 
 use super::ServiceResult;
-use super::table::{self, BLOCKS_AHEAD};
+use super::table::{self, BLOCKS_AHEAD, StoredTable};
 use crate::budget::{self, Interest, QuestionBudget, Queue};
 use crate::driver::{NodeHandle, cores};
 use base::ids::JobId;
@@ -20,7 +20,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use stored::survey::Asker;
 use stored::{Source, result_of};
-use words::{Entry, Mode, Totals};
+use words::{Entry, Mode, Summary, Totals};
 
 /// A scan requests small blocks together, up to this size.
 const BATCH_BYTES: u32 = 128 << 10;
@@ -204,6 +204,12 @@ impl Count for StoredCount {
 
     fn job(&self) -> Option<JobId> {
         Some(self.job.id)
+    }
+
+    fn summary(&self) -> Result<Option<Summary>, Error> {
+        let read = result_of(&self.job)
+            .and_then(|result| self.cluster.wait(StoredTable::new(&self.cluster.node, result).summary())?);
+        self.check(read).map(Some).map_err(Error::of_storage)
     }
 
     fn for_each_from(

@@ -9,7 +9,7 @@ use questions::word_list::{Selected, Selection};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use stored::damaged;
-use words::{CountedWord, DecodeError, Entry, Merge, Stream, SummaryWord, TableReader, Top, WordRange};
+use words::{CountedWord, DecodeError, Entry, Merge, Stream, Summary, TableReader, Top, WordRange};
 
 /// The number of blocks to read ahead.
 pub const BLOCKS_AHEAD: usize = 4;
@@ -75,16 +75,17 @@ impl<'a> StoredTable<'a> {
         Ok(top.finish())
     }
 
-    /// Looks up the words that the summary has truncated or withheld.
-    pub async fn whole_words(&self, words: &[&SummaryWord]) -> ServiceResult<Vec<CountedWord>> {
-        let offsets = words.iter().filter(|word| !word.is_whole()).map(|word| word.table_offset);
-        let found = self.words_at(offsets.collect()).await?;
+    /// The result's summary, with the words that it has truncated or withheld.
+    pub async fn summary(&self) -> ServiceResult<Summary> {
+        let mut summary = self.result.summary.clone();
+        let words = summary.max.iter_mut().chain(&mut summary.min).chain(&mut summary.top);
+        let partial: Vec<_> = words.filter(|word| !word.is_whole()).collect();
 
-        let whole = |word: &&SummaryWord| {
-            let bytes = if word.is_whole() { &word.prefix } else { &found[&word.table_offset] };
-            CountedWord { word: bytes.clone(), count: word.count }
-        };
-        Ok(words.iter().map(whole).collect())
+        let found = self.words_at(partial.iter().map(|word| word.table_offset).collect()).await?;
+        for word in partial {
+            word.prefix.clone_from(&found[&word.table_offset]);
+        }
+        Ok(summary)
     }
 
     /// The words of the entries at these offsets. An entry shares bytes with the one before, so its range is read from the start.

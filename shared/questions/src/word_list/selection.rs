@@ -6,7 +6,7 @@ use corpus::Count;
 use std::fmt;
 use std::ops::ControlFlow;
 use std::str::FromStr;
-use words::{Entry, Top};
+use words::{Entry, Summary, Top};
 
 /// A word's sort key in all orders, since offsets in a table follow byte order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,6 +79,30 @@ impl Selection {
         Ok(selector.finish())
     }
 
+    /// The same as [`Selection::uncollated`], if the summary of the count is enough to tell it.
+    pub fn in_summary(&self, summary: &Summary, limit: usize) -> Option<Selected> {
+        if self.order != Order::Count || self.after.is_some() {
+            return None;
+        }
+
+        let mut known: Vec<_> = summary.top.iter().collect();
+        known.sort_by_key(|word| word.table_offset);
+        let mut selector = self.first(limit);
+        for word in known {
+            let _ =
+                selector.offer(Entry { word: &word.prefix, count: word.count, offset: word.table_offset });
+        }
+        let (words, last) = selector.finish();
+        if last.is_some() || summary.top.len() as u64 >= summary.totals.unique {
+            return Some((words, last));
+        }
+
+        // The summary ends with the page, and only a selection of all words is sure to go on.
+        let is_all = self.prefix.is_empty() && self.min <= 1 && self.only.is_none() && self.hidden.is_empty();
+        let last = words.last().map(|(_, rank)| *rank);
+        (is_all && words.len() == limit).then_some((words, last))
+    }
+
     /// Starts collecting the first `limit` words.
     pub fn first(&self, limit: usize) -> Selector<'_> {
         Selector { selection: self, limit, matches: 0, top: Top::new(limit) }
@@ -146,5 +170,31 @@ impl Selector<'_> {
         let words = self.top.finish();
         let last = words.last().filter(|_| self.matches > self.limit).map(|(_, rank)| *rank);
         (words, last)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use words::{Mode, Table};
+
+    #[test]
+    fn a_summary_gives_the_same_page_as_the_table_or_none() {
+        let counts = [("a", 2), ("b", 9), ("c", 2), ("d", 1), ("e", 9), ("f", 3), ("g", 1)];
+        let table = Table::of_counts(Mode::Words, counts.to_vec());
+
+        for (without, min) in [("", 0), ("", 3), ("b", 0), ("d g", 0)] {
+            let mut hidden = Hidden::default();
+            hidden.add(Mode::Words, without.as_bytes());
+            let selection =
+                Selection { prefix: Vec::new(), min, order: Order::Count, after: None, only: None, hidden };
+
+            for (kept, limit) in (1..9).flat_map(|kept| (1..9).map(move |limit| (kept, limit))) {
+                let page = selection.in_summary(&Summary::of(&table, kept), limit);
+                let expected = selection.uncollated(&table, limit).unwrap();
+                let is_plain = (without, min) == ("", 0) && limit <= kept;
+                assert!(page.map_or(!is_plain, |page| page == expected), "{without:?} {min} {kept} {limit}");
+            }
+        }
     }
 }
