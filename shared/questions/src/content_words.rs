@@ -8,7 +8,7 @@ use base::ids::Hash;
 use corpus::Scan;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tables::Sheet;
 use words::{Mode, WordOptions, for_each_token};
 
@@ -110,6 +110,8 @@ struct Lists {
     numbers: BTreeMap<Vec<u8>, usize>,
     /// By the number of a word: the languages that list it.
     languages_of: Vec<Vec<usize>>,
+    /// By language: the characters of its words.
+    alphabets: Vec<BTreeSet<char>>,
 }
 
 /// A sentence whose language is known.
@@ -130,8 +132,10 @@ impl Lists {
 
         let mut numbers = BTreeMap::new();
         let mut languages_of: Vec<Vec<usize>> = Vec::new();
+        let mut alphabets = vec![BTreeSet::new(); published.len()];
         for (language, list) in published.iter().enumerate() {
             for_each_token(mode, list.as_bytes(), |word, _| {
+                alphabets[language].extend(String::from_utf8_lossy(word).chars());
                 let number = *numbers.entry(word.to_vec()).or_insert(languages_of.len());
                 if number == languages_of.len() {
                     languages_of.push(Vec::new());
@@ -141,7 +145,7 @@ impl Lists {
                 }
             });
         }
-        Lists { mode, languages: published.len(), numbers, languages_of }
+        Lists { mode, languages: published.len(), numbers, languages_of, alphabets }
     }
 
     /// Leaves out the sentences whose language is unknown.
@@ -212,25 +216,29 @@ impl Tally {
     }
 
     fn content_words(&self, lists: &Lists) -> Vec<String> {
-        let found = lists
-            .numbers
-            .iter()
-            .filter(|(_, word)| self.is_content_word(**word, &lists.languages_of[**word]));
-        found.map(|(word, _)| String::from_utf8_lossy(word).into_owned()).collect()
+        let words = lists.numbers.iter().map(|(word, number)| (String::from_utf8_lossy(word), *number));
+        let found = words.filter(|(word, number)| self.is_content_word(lists, word, *number));
+        found.map(|(word, _)| word.into_owned()).collect()
     }
 
-    /// Whether a language other than its `own` ones uses the word more than names and quotations explain.
-    fn is_content_word(&self, word: usize, own: &[usize]) -> bool {
+    /// Whether a language whose list lacks the word uses it more than names and quotations explain. That language must have its script:
+    /// people who mix English into Hindi or Russian do not make "the" a topic.
+    fn is_content_word(&self, lists: &Lists, spelling: &str, word: usize) -> bool {
+        let own = &lists.languages_of[word];
         let own_uses = own.iter().map(|language| self.uses[*language][word]).sum::<u64>() as f64;
         let own_size = own.iter().map(|language| self.sizes[*language]).sum::<u64>() as f64;
 
-        (0..self.sizes.len()).filter(|language| !own.contains(language)).any(|language| {
-            let uses = self.uses[language][word];
-            let has_share = uses > 0 && uses as f64 * RARITY_MAX >= own_uses;
-            let has_rate = uses >= USES_MIN
-                && uses as f64 * RARITY_MAX * own_size >= own_uses * self.sizes[language] as f64;
-            has_share || has_rate
-        })
+        let can_spell =
+            |language: &usize| spelling.chars().any(|it| lists.alphabets[*language].contains(&it));
+        (0..self.sizes.len()).filter(|language| !own.contains(language) && can_spell(language)).any(
+            |language| {
+                let uses = self.uses[language][word];
+                let has_share = uses > 0 && uses as f64 * RARITY_MAX >= own_uses;
+                let has_rate = uses >= USES_MIN
+                    && uses as f64 * RARITY_MAX * own_size >= own_uses * self.sizes[language] as f64;
+                has_share || has_rate
+            },
+        )
     }
 }
 
@@ -259,6 +267,20 @@ mod tests {
             assert!(found.iter().all(|word| ["die", "not", "war"].contains(&word.as_str())), "{found:?}");
         }
         assert_eq!(content_words(&[english, german].concat()), ["die", "not", "war"]);
+    }
+
+    #[test]
+    fn a_stop_word_is_no_topic_in_a_language_of_another_script() {
+        let lists = Lists::new(Mode::Words, &[ENGLISH, "и\nне\nна\nэто"]);
+        let mut tally = Tally::new(&lists);
+        tally.add(&lists.sentences("Это не the best и не на час. It was not a дом и the end. ".as_bytes()));
+        assert_eq!(tally.content_words(&lists), [""; 0]);
+    }
+
+    #[test]
+    fn a_sample_has_one_of_so_many_texts() {
+        let drawn = (0..8000).filter(|number| is_drawn(format!("review {number}").as_bytes(), 8)).count();
+        assert!((900..1100).contains(&drawn), "{drawn}");
     }
 
     #[test]
