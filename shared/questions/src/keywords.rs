@@ -180,15 +180,16 @@ fn frequency(count: &dyn Count, word: &[u8]) -> Result<u64, Error> {
 }
 
 impl Compared {
-    /// What the command prints.
-    pub fn report(&self) -> Vec<Block<'_>> {
+    /// What the command prints about phrases of this length, or about words for 1.
+    pub fn report(&self, length: u8) -> Vec<Block<'_>> {
         let ComparisonReport { texts, typical, .. } = match self {
             Compared::Word(word) => return word.formulas.iter().cloned().map(Block::Line).collect(),
             Compared::Words(report) => report,
         };
+        let unit = if length > 1 { "phrase" } else { "word" };
         let mut report = Vec::new();
         for (letter, text) in ["A", "B"].iter().zip(texts) {
-            report.push(Block::Line(format!("{letter}  {}  {}", text.name, counted(text.total, "word"))));
+            report.push(Block::Line(format!("{letter}  {}  {}", text.name, counted(text.total, unit))));
         }
         for (text, words) in texts.iter().zip([&typical.a, &typical.b]) {
             let rows =

@@ -233,7 +233,8 @@ impl Comparison<'_> {
         if output.is_json() {
             output.json(&compared)?;
         } else if !export.is_printed() {
-            answer::write(compared.add_to_report(compared.answer.report()), output)?;
+            let report = compared.answer.report(self.ask.analysed.analysis.length());
+            answer::write(compared.add_to_report(report), output)?;
             answer::write_work(compared.work.as_ref(), output)?;
         }
         reading::check_refused(&self.refused)
