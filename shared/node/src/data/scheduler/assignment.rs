@@ -114,8 +114,7 @@ fn expected_worker<'a>(
     let planned = run
         .planned_worker(task)
         .filter(|_| run.has_shortcuts() && run.states[task as usize].avoid.is_none())?;
-    let is_part = run.slice(task)?.tab.is_some();
-    let node = holder_of_partial(run, map, workers, task).filter(|_| !is_part).unwrap_or(planned);
+    let node = holder_of_partial(run, map, workers, task).filter(|_| !run.is_part(task)).unwrap_or(planned);
     let worker =
         workers.get(&node).filter(|worker| run.admits(worker) && !worker.stuck && !worker.is_full)?;
     Some((node, worker))
@@ -294,8 +293,7 @@ fn candidates<'a>(
     let busy: BTreeSet<NodeId> = busy.collect();
     let is_free = |node: &NodeId| !busy.contains(node) && !state.votes.has_voted(*node);
     // A part that its tab does not count goes to a member whose result needs no check.
-    let is_part = run.slice(task).is_some_and(|slice| slice.tab.is_some());
-    let fits = |worker: &WorkerSlots| fits(worker) && (worker.is_entrusted || !is_part);
+    let fits = |worker: &WorkerSlots| fits(worker) && (worker.is_entrusted || !run.is_part(task));
     let mut free: Vec<(&NodeId, &WorkerSlots)> =
         workers.iter().filter(|(node, worker)| run.admits(worker) && is_free(node) && fits(worker)).collect();
     // The worker that failed is still better than none.

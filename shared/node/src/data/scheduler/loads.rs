@@ -16,9 +16,6 @@ use base::time::Duration;
 use std::cmp::Reverse;
 use std::ops::Range;
 
-/// A job may take this much longer so that tabs count what they hold.
-const FREE_LINK_TIME: Duration = Duration::from_millis(50);
-
 /// Merging a text's word table is about this many times as fast as counting the text.
 const TABLE_GAIN: u64 = 3;
 
@@ -151,7 +148,7 @@ impl Loads {
             let load = member.share.load_with(cost / 2);
             let counting = speeds::usual(self.kind).time_for(member.share.load_with(cost));
             let finish = counting
-                + member.link.map_or(FREE_LINK_TIME, |link| self.link_time + link.time_for(partial_bytes));
+                + member.link.map_or(Duration::ZERO, |link| self.link_time + link.time_for(partial_bytes));
             let has_table = keeper == Some(member.node) && load <= self.share * TABLE_GAIN;
             // Voters hold more than the others, so they are kept free for what only they can count.
             let is_scarce = !member.is_voter && member.link.is_none() && load <= self.share;

@@ -19,7 +19,7 @@ use base::ids::NodeId;
 use base::time::{Duration, Time};
 use bytes::Bytes;
 
-/// A holder repeats a part after this time.
+/// A job that has counted everything else waits this long for a part, and then a holder repeats it.
 pub(super) const PART_TIME_MAX: Duration = Duration::from_millis(150);
 
 /// A smaller job ends before a tab has heard of it. The simulator's texts and tasks are smaller, and so is this limit there.
@@ -159,9 +159,7 @@ impl Scheduler {
             return false;
         };
         let Some(run) = self.runs.get_mut(&attempt.job) else { return false };
-        if run.slice(attempt.task).is_none_or(|slice| slice.tab.is_none())
-            || secrecy::is_entrusted(context, from)
-        {
+        if !run.is_part(attempt.task) || secrecy::is_entrusted(context, from) {
             return false;
         }
 

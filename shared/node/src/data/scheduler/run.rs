@@ -49,6 +49,8 @@ pub(super) struct Run {
     /// When the first task began, and the time from then to the latest answer.
     began_at: Option<Time>,
     counted_for: Duration,
+    /// When a counting task that is no part was last answered.
+    pub whole_task_at: Time,
     durations: Vec<Duration>,
     /// How fast each member finishes tasks whose text it holds.
     pub speeds: Speeds,
@@ -122,6 +124,7 @@ impl Run {
             outdated: 0,
             began_at: None,
             counted_for: Duration::ZERO,
+            whole_task_at: Time::ZERO,
             durations: Vec::new(),
             speeds: Speeds::default(),
             moves: Moves::default(),
@@ -267,6 +270,11 @@ impl Run {
         self.cut.slices.get(task as usize)
     }
 
+    /// Whether a task is the small part that was cut for a tab.
+    pub fn is_part(&self, task: u32) -> bool {
+        self.slice(task).is_some_and(|slice| slice.tab.is_some())
+    }
+
     pub fn is_counted(&self) -> bool {
         self.done == self.counting_tasks()
     }
@@ -333,6 +341,9 @@ impl Run {
     /// Ends a member's attempts at a task and records their duration.
     pub fn answered(&mut self, task: u32, by: NodeId, now: Time) {
         let is_counting = task < self.counting_tasks();
+        if is_counting && !self.is_part(task) {
+            self.whole_task_at = now;
+        }
         for (_, running) in self.running.extract_if(.., |_, at| at.task == task && at.node == by) {
             if is_counting {
                 self.counted_for = now.since(self.began_at.unwrap_or(now));

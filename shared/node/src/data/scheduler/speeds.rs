@@ -154,7 +154,8 @@ impl Run {
     /// When `holder` should repeat a task. Waiting for as long as it would need itself at most doubles the task's time.
     pub fn late_at(&self, running: &Running, holder: NodeId, now: Time) -> Option<Time> {
         if self.slice(running.task)?.tab == Some(running.node) {
-            return Some(running.since + PART_TIME_MAX);
+            let has_only_parts = self.running.values().all(|other| self.is_part(other.task));
+            return has_only_parts.then(|| running.since.max(self.whole_task_at) + PART_TIME_MAX);
         }
 
         let assumed = if self.job.kind == JobKind::Words { ASSUMED_FOR_WORDS } else { ASSUMED_FOR_NGRAMS };
