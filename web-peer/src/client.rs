@@ -162,6 +162,11 @@ impl Client {
         self.post(ToWorker::Rename { name });
     }
 
+    /// See [`ToWorker::Practise`].
+    pub fn practise(&self, words: String) {
+        self.post(ToWorker::Practise { words });
+    }
+
     /// Marks this tab as a poor choice for leader.
     pub fn set_hidden(&self, hidden: bool) {
         self.post(ToWorker::Hidden(hidden));

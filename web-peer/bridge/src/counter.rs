@@ -16,6 +16,10 @@ pub enum ToCounter {
         function: Function,
         inputs: Vec<BlockName>,
     },
+    /// See [`ToWorker::Practise`](crate::ToWorker::Practise). There is no answer.
+    Practise {
+        words: String,
+    },
     /// Discards the inputs received so far.
     Forget,
 }

@@ -60,6 +60,11 @@ pub enum ToWorker {
     Attach,
     /// Whether the page wants [`ToPage::Heartbeat`].
     Heartbeats(bool),
+    /// Frequent words of the room, with spaces. A counter that has counted them has compiled its code and loaded the dictionaries that
+    /// they need, for which the tab's part of a job leaves no time.
+    Practise {
+        words: String,
+    },
 }
 
 /// From the worker to the page.

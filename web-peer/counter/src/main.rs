@@ -1,18 +1,23 @@
 //! A counting worker. It has no storage: the node sends it a task's input blocks, and it returns the output blocks.
 
+use base::ids::Hash;
 use base::time::Time;
 use bridge::counter::{FromCounter, ToCounter};
 use bridge::{Attachment, READY, from_value, post, post_with};
 use bytes::Bytes;
 use js_sys::Uint8Array;
 use node::compute::{self, Blocks, Function, TaskOutput};
+use node::state_machine::JobKind;
 use node::wire::peer::Ticket;
 use node::{BlockName, ComputeError};
 use std::collections::BTreeMap;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
-use words::lacks_dictionaries;
+use words::{Mode, lacks_dictionaries};
+
+/// Browsers optimise a function once it has run for a while. This many words are enough for those that count and sort.
+const PRACTICE_WORDS: usize = 150_000;
 
 /// A task's blocks. They stay outside this worker's Wasm memory, which never shrinks, until they are read.
 type Inputs = BTreeMap<BlockName, Uint8Array>;
@@ -28,10 +33,11 @@ fn main() {
             Ok((ToCounter::Run { ticket, function, inputs }, _)) => {
                 let blocks = std::mem::take(&mut received);
                 spawn_local(async move {
-                    let result = run(ticket, &function, &inputs, blocks).await;
+                    let result = run(Some(ticket), &function, &inputs, blocks).await;
                     tell_node(&FromCounter::Done { ticket, result });
                 });
             }
+            Ok((ToCounter::Practise { words }, _)) => spawn_local(practise(words)),
             // The task reports a missing input when it tries to read it.
             Ok((ToCounter::Forget | ToCounter::Input { .. }, _)) => received.clear(),
             Err(error) => {
@@ -49,8 +55,26 @@ fn tell_node(message: &FromCounter) {
     let _torn_down = post(&js_sys::global(), message);
 }
 
+async fn practise(words: String) {
+    let text = practice_text(&words);
+    let hash = Hash::of(text.as_bytes());
+    let name = BlockName::Content(hash);
+
+    let key = compute::task_key(JobKind::Words, Mode::Words, [&hash]);
+    let inputs = Inputs::from([(name, Uint8Array::from(text.as_bytes()))]);
+    let _only_practice = run(None, &Function::count(JobKind::Words, Mode::Words, key), &[name], inputs).await;
+}
+
+/// Some of the words are joined, since real texts have many different ones, and long ones.
+fn practice_text(words: &str) -> String {
+    const GAPS: [&str; 7] = [" ", "", " ", ", ", "", " ", ".\nA"];
+    let words: Vec<&str> = words.split(' ').collect();
+    let word = |at: usize| words[at.wrapping_mul(1 + at / words.len()) % words.len()];
+    (0..PRACTICE_WORDS).flat_map(|at| [word(at), GAPS[at % GAPS.len()]]).collect()
+}
+
 async fn run(
-    ticket: Ticket,
+    ticket: Option<Ticket>,
     function: &Function,
     names: &[BlockName],
     inputs: Inputs,
@@ -69,7 +93,8 @@ async fn run(
 }
 
 struct TaskBlocks {
-    ticket: Ticket,
+    /// `None` for practice, whose outputs are dropped.
+    ticket: Option<Ticket>,
     inputs: Inputs,
     asks_dictionaries: bool,
     lacks_dictionaries: bool,
@@ -99,7 +124,8 @@ impl Blocks for TaskBlocks {
     }
 
     fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError> {
-        let output = FromCounter::Output { ticket: self.ticket, name };
+        let Some(ticket) = self.ticket else { return Ok(()) };
+        let output = FromCounter::Output { ticket, name };
         let attached = Attachment::Bytes(Uint8Array::from(bytes.as_ref()));
         post_with(&js_sys::global(), &output, attached)
             .map_err(|_| ComputeError::Unable("the worker is being torn down".to_owned()))

@@ -48,6 +48,8 @@ pub struct Pool {
     starts: u64,
     /// Consecutive failures.
     failed_starts: u32,
+    /// The words that the next idle counter practises on.
+    practice: Option<String>,
 }
 
 struct Counter {
@@ -76,7 +78,8 @@ pub fn pool_size() -> u16 {
 
 impl Pool {
     pub fn new(size: u16, signals: Signals) -> Pool {
-        Pool { size, signals, counters: Vec::new(), waiting: VecDeque::new(), starts: 0, failed_starts: 0 }
+        let (counters, waiting) = (Vec::new(), VecDeque::new());
+        Pool { size, signals, counters, waiting, starts: 0, failed_starts: 0, practice: None }
     }
 
     /// Starts a worker ahead of its task, unless there is one.
@@ -90,6 +93,21 @@ impl Pool {
     pub fn expect_tasks(&mut self) {
         if self.starts == 0 {
             self.start();
+        }
+    }
+
+    /// Has the first counter practise on these words, as soon as it has nothing else to do.
+    pub fn practise(&mut self, words: String) {
+        self.practice = Some(words);
+        self.expect_tasks();
+        self.start_practice();
+    }
+
+    fn start_practice(&mut self) {
+        if let Some(counter @ Counter { state: State::Idle, .. }) = self.counters.first()
+            && let Some(words) = self.practice.take()
+        {
+            counter.tell(&ToCounter::Practise { words });
         }
     }
 
@@ -165,6 +183,7 @@ impl Pool {
             CounterEvent::Broken(message) => self.lose(id, &message, blocks),
         }
         self.assign(blocks);
+        self.start_practice();
     }
 
     /// Gives waiting tasks to idle counters, and starts counters as long as tasks wait for one.

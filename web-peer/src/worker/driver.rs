@@ -299,6 +299,7 @@ impl Driver {
                 return self.feed(Input::Profile(Profile { hidden, ..self.profile.clone() }));
             }
             ToWorker::Heartbeats(are_wanted) => self.sightings.wants_heartbeats = are_wanted,
+            ToWorker::Practise { words } => self.pool.practise(words),
             ToWorker::Recording => recording::hand_over(),
             ToWorker::Leaving(leaving) => return self.feed(Input::Leaving(leaving)),
             ToWorker::Stop => return Err(End::Stopped),

@@ -11,7 +11,7 @@ use crate::page::browser::saving::save;
 use crate::page::browser::{http, lifecycle, person, relays, storage};
 use crate::site::is_site;
 use base::collections::map_of;
-use base::ids::{DocumentId, JobId};
+use base::ids::{DocumentId, JobId, NodeId};
 use bridge::files::TextsOfJob;
 use bridge::{Connection, Remedy, Start};
 use futures_util::future::{join3, select};
@@ -45,6 +45,10 @@ const BATCH_MS: u32 = 50;
 /// The same while several files are being added. Rendering the list after each one would take longer than storing them.
 const ADDING_BATCH_MS: u32 = 300;
 
+/// The same once another member has added a text, whose count usually follows. This tab's part of it then has the processor, and a
+/// short count appears when it is done, without a flash of progress bars.
+const OTHERS_BATCH_MS: u32 = 500;
+
 /// A change of texts waits another millisecond for each this many that the room has, since the page then goes over them all.
 const TEXTS_PER_MS: u32 = 25;
 
@@ -56,7 +60,9 @@ struct Inner {
     client: RefCell<Option<Client>>,
     dispatch: UseReducerDispatcher<Model>,
     queued: RefCell<Vec<Action>>,
-    flush_timer: RefCell<Option<Timeout>>,
+    /// With its delay.
+    flush_timer: RefCell<Option<(u32, Timeout)>>,
+    node: Cell<Option<NodeId>>,
     /// The number of files that are being added.
     adding: Cell<usize>,
     /// About how many texts the room has.
@@ -85,6 +91,7 @@ impl Controller {
             dispatch,
             queued: RefCell::default(),
             flush_timer: RefCell::default(),
+            node: Cell::default(),
             adding: Cell::default(),
             texts: Cell::default(),
             next_key: Cell::new(0),
@@ -136,7 +143,10 @@ impl Controller {
 
     fn hear(&self, action: Action) {
         match &action {
-            Action::Notice(Notice::Identity(me)) => address::remember_slot(me.slot),
+            Action::Notice(Notice::Identity(me)) => {
+                self.0.node.set(Some(me.node));
+                address::remember_slot(me.slot);
+            }
             Action::Notice(Notice::Event(Event::Cluster(view))) => {
                 address::remember_voting(
                     view.members.iter().any(|member| member.node == view.node && votes(member)),
@@ -325,12 +335,14 @@ impl Controller {
                 | Action::UploadEnded(..)
         );
         let mut changes_texts = self.0.adding.get() > 1;
+        let mut is_of_others = false;
         match &action {
             Action::FilesAdded(files) => self.0.adding.update(|adding| adding + files),
             Action::FilesDone(files) => self.0.adding.update(|adding| adding - files),
             Action::Loaded { documents, .. } => self.0.texts.set(documents.len() as u32),
-            Action::Notice(Notice::Event(Event::DocumentAdded(_))) => {
+            Action::Notice(Notice::Event(Event::DocumentAdded(text))) => {
                 self.0.texts.update(|texts| texts + 1);
+                is_of_others = text.by.as_ref().is_some_and(|by| Some(by.id) != self.0.node.get());
                 changes_texts = true;
             }
             Action::Notice(Notice::Event(Event::DocumentRemoved(_))) => {
@@ -340,19 +352,21 @@ impl Controller {
             _ => {}
         }
         self.0.queued.borrow_mut().push(action);
-        if is_background {
-            let mut delay = if self.0.adding.get() > 1 { ADDING_BATCH_MS } else { BATCH_MS };
-            if changes_texts {
-                delay += self.0.texts.get() / TEXTS_PER_MS;
-            }
-            let controller = self.clone();
-            self.0
-                .flush_timer
-                .borrow_mut()
-                .get_or_insert_with(|| Timeout::new(delay, move || controller.flush()));
-        } else {
-            self.flush();
+        if !is_background {
+            return self.flush();
         }
+
+        let mut delay = if self.0.adding.get() > 1 { ADDING_BATCH_MS } else { BATCH_MS };
+        if changes_texts {
+            delay += self.0.texts.get() / TEXTS_PER_MS;
+        }
+        let mut timer = self.0.flush_timer.borrow_mut();
+        if is_of_others {
+            delay = delay.max(OTHERS_BATCH_MS);
+            timer.take_if(|(delay, _)| *delay < OTHERS_BATCH_MS);
+        }
+        let controller = self.clone();
+        timer.get_or_insert_with(|| (delay, Timeout::new(delay, move || controller.flush())));
     }
 
     fn flush(&self) {

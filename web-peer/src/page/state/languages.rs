@@ -1,11 +1,12 @@
 //! Recognises the languages of a room by the stop words among the most frequent words of its counts or tables.
 
+use super::controller::use_controller;
 use super::fields::written;
 use super::hidden_words::Hidden;
 use super::model::Model;
 use super::top_words::{WordList, listing};
-use crate::page::browser::address;
 use crate::page::browser::http::{parameters, use_latest};
+use crate::page::browser::{address, lifecycle};
 use api::StopWordLists;
 use api::client::Request;
 use node::state_machine::{JobKind, JobState};
@@ -42,6 +43,23 @@ fn sample_of_tables(model: &Model) -> Option<Request> {
     is_due.then(|| Request::get("words").parameter("documents", Some(&written(&ids))))
 }
 
+/// Prepares this tab's counter for texts like those of the room. Once is enough, until words of another script appear.
+#[hook]
+fn use_practice(words: &[&str]) {
+    let controller = use_controller();
+    // Scripts are told apart roughly, by the first byte of their letters in UTF-8.
+    let initials = words.iter().filter_map(|word| word.bytes().next());
+    let scripts: BTreeSet<u8> = initials.map(|byte| if byte.is_ascii() { 0 } else { byte }).collect();
+    let words = words.join(" ");
+    use_effect_with(scripts, move |scripts| {
+        // The dictionaries are a large download.
+        if let Some(client) = controller.client().filter(|_| !scripts.is_empty() && !lifecycle::is_metered())
+        {
+            client.practise(words);
+        }
+    });
+}
+
 #[hook]
 pub fn use_recognised(model: &Model) -> Recognition {
     // The generated words of a slow count are in no language.
@@ -67,6 +85,7 @@ pub fn use_recognised(model: &Model) -> Recognition {
     let tops = counts.iter().take(COUNTS_MAX).flat_map(|(_, summary)| summary.readable_top().iter().take(50));
     let words = tops.filter_map(|word| str::from_utf8(&word.prefix).ok()).chain(more);
     let words = Vec::from_iter(words.filter(|word| word.len() <= WORD_BYTES_MAX).collect::<BTreeSet<_>>());
+    use_practice(&words);
 
     let path = format!("stop-words?{}", parameters(&[("words", &words.join(" "))]));
     let path = if words.len() < MATCHES_MIN as usize { String::new() } else { path };
