@@ -57,7 +57,7 @@ pub static RULES: [Rule; 49] = [
             when E leads: crash B
             600 restart B",
         ),
-        seed: 10,
+        seed: 13,
         cause: None,
     },
     Rule {
@@ -203,7 +203,7 @@ pub static RULES: [Rule; 49] = [
         "no-reassignment",
         "Never assign a lost member's tasks again",
         "liveness",
-        4,
+        1,
         "A member crashes or freezes while it counts. Its task is never done, so the job never ends.",
     ),
     simulated(
@@ -245,21 +245,21 @@ pub static RULES: [Rule; 49] = [
         "memory-keeps",
         "Count a block in memory as a stored copy",
         "liveness",
-        21,
+        9,
         "The leader counts the copies in tabs without a disk, and so makes too few copies on disks.",
     ),
     simulated(
         "guests-vote",
         "Let invited members vote",
         "liveness",
-        12,
+        8,
         "Invited members become voters. When they leave together, the others no longer have a majority.",
     ),
     simulated(
         "index-not-replaced",
         "Keep using the block index after a failed sync",
         "durability",
-        7,
+        6,
         "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(
@@ -308,7 +308,7 @@ pub static RULES: [Rule; 49] = [
         "older-seat-wins",
         "Prefer a member's older connection",
         "connection order",
-        9,
+        10,
         "A member loses its connection, and moves to another relay before the first one has noticed.",
     ),
     simulated(

@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "3676cdbbbe78a3ff8e7aa6084543d96b488defea430f708b49966e1b4f44e303";
+pub const CORE_DIGEST: &str = "b4978d7346bba50194957c823aed4e86020d78d234a7d3f87d6582d0b42bb1d4";

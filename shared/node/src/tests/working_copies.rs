@@ -58,26 +58,15 @@ fn pupils_get_one_copy_after_a_while_unless_their_link_is_metered() {
 }
 
 #[test]
-fn a_pupil_counts_what_she_has_added_and_is_not_waited_for_whenever_she_freezes() {
-    let (mut cluster, teacher, mut pupils) = class_of(2);
-    // The first to join is the second disk, for which a commit waits a moment.
-    pupils.reverse();
-    let mut counted_by_her = 0;
-    for millis in 0..20 {
-        let essay = text_of_words(millis, 600);
-        let document = upload(&mut cluster, pupils[0], &essay);
-        cluster.run_for(Duration::from_secs(1));
-        assert_eq!(chunks_at(&cluster, pupils[0], &document), 1);
+fn a_short_essay_is_counted_by_the_server_although_its_pupil_has_it_too() {
+    let (mut cluster, teacher, pupils) = class_of(2);
+    let essay = text_of_words(1, 600);
+    let document = upload(&mut cluster, pupils[1], &essay);
+    cluster.run_for(Duration::from_secs(1));
+    assert_eq!(chunks_at(&cluster, pupils[1], &document), 1);
 
-        let id = submit(&mut cluster, teacher, &[document.id], Mode::Unicode);
-        cluster.run_for(Duration::from_millis(millis));
-        cluster.freeze(pupils[0]);
-        let result = result(&mut cluster, teacher, id);
-        cluster.thaw(pupils[0]);
-
-        assert_exact(&mut cluster, teacher, &result, Mode::Unicode, &[&essay]);
-        assert!(result.micros < 100_000, "{} µs of simulated time after {millis} ms", result.micros);
-        counted_by_her += usize::from(result.workers[0].node == pupils[0]);
-    }
-    assert!((1..20).contains(&counted_by_her), "{counted_by_her}");
+    let id = submit(&mut cluster, teacher, &[document.id], Mode::Unicode);
+    let result = result(&mut cluster, teacher, id);
+    assert_exact(&mut cluster, teacher, &result, Mode::Unicode, &[&essay]);
+    assert_eq!(Vec::from_iter(result.workers.iter().map(|share| share.node)), [teacher]);
 }

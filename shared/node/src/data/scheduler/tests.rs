@@ -584,6 +584,21 @@ fn an_idle_holder_repeats_a_task_after_twice_its_own_time() {
 }
 
 #[test]
+fn the_time_for_a_part_begins_when_the_other_tasks_are_counted() {
+    let mut story = Story::new();
+    let job = story.job(1, 2, &[1, 2]);
+    let [whole, (tab, part)] = story.give()[..] else { panic!("there are two tasks") };
+    story.scheduler.runs.get_mut(&job).unwrap().cut.slices[part.task as usize].tab = Some(node(tab));
+
+    story.desk.pass(Duration::from_millis(400));
+    story.counted(whole);
+    assert_eq!(story.give(), []);
+
+    story.desk.pass(Duration::from_millis(150));
+    assert_eq!(tasks(&story.give()), [part.task]);
+}
+
+#[test]
 fn a_holder_that_has_failed_at_a_repetition_does_not_get_another() {
     let mut story = Story::new();
     story.leave(2);
