@@ -427,7 +427,7 @@ pub static RULES: [Rule; 49] = [
         "commits-in-two-steps",
         "Add a new version, and retire the old one afterwards",
         "correctness",
-        2,
+        9,
         "An author corrects an essay. A reader lists the texts between the two commands.",
     ),
     simulated(

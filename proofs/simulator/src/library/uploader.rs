@@ -265,7 +265,19 @@ impl Uploader {
 
         let differs = |id: &&DocumentId| found.get(id) != self.expected.get(id);
         let Some(id) = found.keys().chain(self.expected.keys()).find(differs) else { return Ok(()) };
-        Err(format!("the text {id} is listed as {:?} instead of {:?}", found.get(id), self.expected.get(id)))
+        let [found, expected] = [&found, &self.expected].map(|texts| described(texts.get(id)));
+        Err(format!("the text {id} is listed as {found} instead of {expected}"))
+    }
+}
+
+fn described(text: Option<&Listed>) -> String {
+    let Some(Listed { name, fields, replaced_by }) = text else { return "missing".to_owned() };
+    let mut details: Vec<_> = fields.iter().map(|(field, value)| format!("{field} {value}")).collect();
+    details.extend(replaced_by.map(|current| format!("an earlier version of {current}")));
+    if details.is_empty() {
+        format!("{name:?} without fields")
+    } else {
+        format!("{name:?} ({})", details.join(", "))
     }
 }
 

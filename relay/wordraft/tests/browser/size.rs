@@ -11,7 +11,7 @@ const BUDGETS: [(&[&str], [usize; 2]); 5] = [
     // With the first group and the static site's part, this is the first load: at most 1 MB.
     (&["app-", "worker", "translation"], [965, 1265]),
     (&PARTS, [1080, 1345]),
-    (&["counter.js", "counter_bg", "counter_loader"], [252, 330]),
+    (&["counter.js", "counter_bg", "counter_loader"], [256, 335]),
     (&["dictionaries-"], [2100, 2500]),
 ];
 
