@@ -116,7 +116,6 @@ pub struct ListParameters {
     #[serde(default)]
     tables: bool,
     /// Keep only the texts and tables that were stored with this `source`
-    #[param(max_length = 1024)]
     source: Option<String>,
     /// Skip this many texts, in the order of their names
     offset: Option<usize>,
