@@ -153,6 +153,10 @@ def ask_python(name, first, options, *, texts, sides, **reading):
 
 def assert_same(found, expected, where):
     """Compares the columns that `found` has. The logarithms of Wasm can differ in their last digit."""
+    # A cluster also says which side of a comparison has failed.
+    if "error" in found:
+        found = {"error": found["error"].removeprefix("author=Ash: ").removeprefix("author=Birch: ")}
+
     assert {**found, "rows": None} == {**expected, "rows": None}, where
     assert len(found.get("rows", [])) == len(expected.get("rows", [])), where
     for row, whole in zip(found.get("rows", []), expected.get("rows", []), strict=True):
