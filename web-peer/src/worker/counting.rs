@@ -78,8 +78,15 @@ pub fn pool_size() -> u16 {
 
 impl Pool {
     pub fn new(size: u16, signals: Signals) -> Pool {
-        let (counters, waiting) = (Vec::new(), VecDeque::new());
-        Pool { size, signals, counters, waiting, starts: 0, failed_starts: 0, practice: None }
+        Pool {
+            size,
+            signals,
+            counters: Vec::new(),
+            waiting: VecDeque::new(),
+            starts: 0,
+            failed_starts: 0,
+            practice: None,
+        }
     }
 
     /// Starts a worker ahead of its task, unless there is one.

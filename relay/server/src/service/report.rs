@@ -44,10 +44,9 @@ pub async fn report(
 ) -> ServiceResult<CountReport> {
     let ids = job.documents.iter().map(ToString::to_string).collect();
     let table = StoredTable::new(node, result);
-    let mut summary = table.summary().await?;
-    let has_top = summary.top.len() as u64 >= summary.totals.unique.min(top.into());
+    let has_top = result.summary.top.len() as u64 >= result.summary.totals.unique.min(top.into());
+    let summary = table.summary(if has_top { top as usize } else { 0 }).await?;
     let longer = if has_top { None } else { Some(table.top(top as usize).await?) };
-    summary.top.truncate(top as usize);
 
     let report = CountReport::new(job.options.mode, ids, &summary, longer.as_deref());
     let report = report.of_ngrams(job.kind.sequence());

@@ -207,8 +207,9 @@ impl Count for StoredCount {
     }
 
     fn summary(&self) -> Result<Option<Summary>, Error> {
-        let read = result_of(&self.job)
-            .and_then(|result| self.cluster.wait(StoredTable::new(&self.cluster.node, result).summary())?);
+        let read = result_of(&self.job).and_then(|result| {
+            self.cluster.wait(StoredTable::new(&self.cluster.node, result).summary(usize::MAX))?
+        });
         self.check(read).map(Some).map_err(Error::of_storage)
     }
 

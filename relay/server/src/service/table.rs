@@ -75,9 +75,10 @@ impl<'a> StoredTable<'a> {
         Ok(top.finish())
     }
 
-    /// The result's summary, with the words that it has truncated or withheld.
-    pub async fn summary(&self) -> ServiceResult<Summary> {
+    /// The result's summary, with at most `top` of its most frequent words. Looks up those that it has truncated or withheld.
+    pub async fn summary(&self, top: usize) -> ServiceResult<Summary> {
         let mut summary = self.result.summary.clone();
+        summary.top.truncate(top);
         let words = summary.max.iter_mut().chain(&mut summary.min).chain(&mut summary.top);
         let partial: Vec<_> = words.filter(|word| !word.is_whole()).collect();
 
